@@ -39,7 +39,8 @@ class Proposals {
  private:
   [[nodiscard]] Errc rejection() const;
   void confirm_clock(const Partition& partition, ByteView batch, std::optional<WallMs> max_timestamp);
-  // Returns the original's position for a retried batch, or nullopt if the batch is next in sequence.
+  // Checks the sequence number of an idempotent producer's batch. If the batch is a retry, returns the
+  // position at which it was first appended. Returns nullopt if the batch is new and continues the sequence.
   [[nodiscard]] std::expected<std::optional<Appended>, Errc> respond_to_repeated(const ProducerBatch& batch,
                                                                                  const txn::Writer* writer);
   [[nodiscard]] std::expected<Index, Errc> enter(const txn::Writer& writer, const ProducerBatch& batch,

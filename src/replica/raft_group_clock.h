@@ -1,18 +1,24 @@
-// Derives two clocks for a Raft group from the wall clocks of its nodes (docs/decisions/0038).
+// Derives two clocks for a Raft group from the wall clocks of its nodes (docs/decisions/0038). In this file,
+// a step is a jump of a clock by more than 10 seconds.
 //
-// The expiry clock, time(), expires records, event ids, producers, committed offsets and tombstones. A
-// briefly wrong wall clock must not delete recent data. In a cluster, the expiry clock therefore moves
-// forward only to a time that a majority has reached, and backward only to a time that a majority has not
-// passed. A step is a jump of more than 10 seconds. A forward step must persist for 30 seconds. A backward
-// step must persist for an hour, because machines without a clock battery boot in 1970, and new data would
-// look old once their clocks are set. After startup, the first majority that agrees is accepted immediately,
-// so that new data does not get a stale time. A node that has no time yet adopts another member's.
+// The expiry clock, time(), determines when records, event ids, producers, committed offsets and tombstones
+// expire. A wall clock that is briefly wrong must not cause recent data to be deleted. In a cluster, the
+// expiry clock therefore follows these rules:
+// - It moves forward only if a majority of the wall clocks show the new time or a later one.
+// - It moves backward only if a majority of the wall clocks show the new time or an earlier one.
+// - It follows a forward step after the step has persisted for 30 seconds.
+// - It follows a backward step only after an hour. Machines without a clock battery boot with a date in
+//   1970, and data stored with that date would expire as soon as their clocks were corrected.
+// - It follows no step while the node cannot reach a majority.
+// - When a majority of the wall clocks first agree after startup, it adopts their time without delay.
+//   Otherwise, new data would be stored with the time of the last shutdown.
+// - If the node has no saved time, the clock starts from another member's expiry clock.
 //
-// A standalone node trusts its clock if it agrees with a producer's timestamp or with the expiry clock. It
-// accepts an unconfirmed step after an hour. A cluster node accepts no step while it cannot reach a majority.
+// A standalone node trusts its wall clock if the reading agrees with a producer's timestamp or with the
+// expiry clock. Without such confirmation, the node follows a step after an hour.
 //
-// The timestamp clock, heard(), assigns and validates record timestamps. It is the median of the connected
-// nodes' clocks and follows a step without delay. A standalone node uses its own clock.
+// The timestamp clock, heard(), is used to assign and validate record timestamps. It is the median of the
+// connected nodes' clocks and follows a step without delay. A standalone node uses its own clock.
 //
 // Each clock is stored as its offset ("distance") from the monotonic clock. The offset changes only when the
 // clock is set or the machine is suspended. Threading: one CPU core; no I/O.
@@ -29,7 +35,9 @@ namespace esc::replica {
 
 class RaftGroupClock {
  public:
-  static constexpr WallMs kStepMs = 10'000;  // tolerance for clock corrections and producer delays
+  // Two times agree if they differ by at most this much. The tolerance allows for small clock corrections and
+  // for the time that a producer's batch takes to arrive.
+  static constexpr WallMs kStepMs = 10'000;
   // How long a backward step, or an unconfirmed step on a standalone node, must persist to be accepted.
   static constexpr Nanos kBelievedAfter = 3600 * kSecond;
   static constexpr WallMs kEarliestMs = 1'690'000'000'000;  // July 2023; any earlier reading is wrong
@@ -41,8 +49,10 @@ class RaftGroupClock {
   // Returns the time to persist for the next start, or 0 if it is based only on the unconfirmed local clock.
   [[nodiscard]] WallMs known_time(Nanos now) const { return sure_ ? time(now) : 0; }
   // Returns how far the local clock is ahead of the expiry clock (negative if behind), or 0 if they agree.
-  // Also returns 0 until a majority has reported, because the expiry clock resumes from the last time in the
-  // Raft log after a restart, and the downtime would look like a clock error.
+  //
+  // Also returns 0 until the clocks of a majority are known. After a restart, the expiry clock resumes from
+  // the last time in the Raft log. It then lags by the node's downtime, which is not an error of the local
+  // clock.
   [[nodiscard]] WallMs ahead_ms() const { return ahead_ms_; }
 
   // Returns true if a clock step is waiting for confirm().
@@ -54,8 +64,9 @@ class RaftGroupClock {
     go_by(newest - now / kMillisecond);
     sure_ = true;
   }
-  // Records a member's wall clock and expiry clock (`group_time`, 0 if unknown). Call forget() when the
-  // member disconnects, because it can then no longer correct its reading.
+  // Stores the readings that `node` has sent. `time` is its wall clock, and `group_time` is its expiry clock
+  // or 0 if unknown. Call forget() when the node disconnects, because a wrong reading would otherwise never
+  // be replaced.
   void hear(NodeId node, WallMs time, WallMs group_time, Nanos now) {
     if (!sure_) begin(group_time, now);
     const WallMs distance = time - now / kMillisecond;
@@ -111,9 +122,9 @@ class RaftGroupClock {
     known_ = true;
     doubted_.reset();
   }
-  // Updates the median. Keeps the old value while fewer than a majority are connected, because peers may
-  // reconnect soon, and while a new replica knows no peers yet. With an even number of clocks, uses the
-  // middle one that is closer to the previous value.
+  // Updates `heard_`, the median of the wall clocks. The old value is kept while fewer than a majority of the
+  // nodes are connected, because peers may reconnect soon. It is also kept while a new replica knows no peers
+  // yet. An even number of clocks has two middle values, and the one closer to the previous median is used.
   void listen(WallMs own, bool alone, std::size_t needed) {
     if (alone && others_.empty()) return heard_.reset();
     if (others_.empty() || others_.size() + 1 < needed) return;
@@ -126,8 +137,10 @@ class RaftGroupClock {
     const WallMs middle = before - low < high - before ? low : high;
     heard_ = near(own, middle) ? own : middle;
   }
-  // The latest time that a majority has reached, and the earliest that a majority has not passed. They are
-  // the same when all clocks are known.
+  // The range to which the expiry clock is limited, as offsets from the monotonic clock. `reached` is the
+  // highest value such that a majority of the clocks are at or above it. `not_passed` is the lowest value
+  // such that a majority are at or below it. With an odd number of voters whose clocks are all known, both
+  // equal the median.
   struct Span {
     WallMs reached = 0;
     WallMs not_passed = 0;
@@ -154,7 +167,8 @@ class RaftGroupClock {
   std::optional<WallMs> heard_;
   WallMs distance_ = 0;  // the expiry clock's offset from the monotonic clock
   bool known_ = false;
-  bool sure_ = false;              // the time is based on more than the unconfirmed local clock
+  // True once the time has come from the Raft log, from another member or from a majority of agreeing clocks.
+  bool sure_ = false;
   bool settled_ = false;           // a majority has agreed since the start
   bool compared_ = false;          // a majority has reported since the start
   std::optional<WallMs> doubted_;  // the offset after a step that has not been accepted yet

@@ -53,7 +53,8 @@ struct RaftGroupContext {
   std::function<void(const std::string& what)> fail{};
   // See RaftGroup::report_damage().
   std::function<void(std::string_view what)> report_damage{};
-  // Marks the data as damaged and stops the replica. The next RaftGroup::open() quarantines the data.
+  // Marks the replica's data as damaged and stops the replica. The next RaftGroup::open() moves the data to a
+  // quarantine directory.
   std::function<void(const std::string& what)> leave_damaged{};
 };
 

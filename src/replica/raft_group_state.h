@@ -29,8 +29,10 @@ struct RaftGroupState {
   LeaderBranches participant;
 
   // StateMachine updates these two fields.
-  Index commit{0};         // the last applied index
-  WallMs upgraded_ms = 0;  // the leader's time when the feature level first exceeded 1
+  Index commit{0};  // the last applied index
+  // The timestamp of the entry that first raised the feature level above 1. Expiry uses it as
+  // store::RetentionRules::since_ms.
+  WallMs upgraded_ms = 0;
   // True while this node may assign offsets. Set by Leadership.
   bool leading = false;
 };

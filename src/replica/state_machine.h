@@ -1,8 +1,8 @@
-// Applies committed Raft log entries in order. Batches become visible to consumers. Commands change the set
-// of partitions, their derived state or the state of the RaftGroupObserver.
+// Applies committed Raft log entries in order. Applying a batch makes it visible to consumers. Applying a
+// command changes the set of partitions, their PartitionDerivedState or the state of the RaftGroupObserver.
 //
-// During a snapshot fetch, the files are ahead of the Raft log, so entries are applied only after the fetch
-// ends.
+// While the replica fetches a snapshot, its segment files receive batches that the local Raft log does not
+// cover yet. Entries committed during that time are therefore applied only after the fetch ends.
 //
 // Threading: the Raft group's CPU core.
 #pragma once

@@ -27,8 +27,8 @@ class Timekeeper {
   // Handles another member's clock reading.
   void on_report(NodeId from, ByteView payload);
   // Returns true if the clock used for retention is considered reliable, which is always the case in a
-  // running cluster. Batches appended while the clock was wrong have no append time, and Expiry assigns one
-  // only then.
+  // running cluster. On a standalone node, batches appended while the clock was wrong have an unknown append
+  // time. Expiry waits until this function returns true, and then assigns the current time to them.
   [[nodiscard]] bool time_is_settled() const { return settled_; }
 
  private:
@@ -48,7 +48,9 @@ class Timekeeper {
   bool began_ = false;   // the clock has been read since startup
   bool differs_ = false;
   bool settled_ = false;
-  std::optional<WallMs> boot_ms_;  // when the machine booted, by the last reading of the clock
+  // The machine's boot time, computed as wall time minus uptime at the last reading. A change shows that the
+  // wall clock was set.
+  std::optional<WallMs> boot_ms_;
   Nanos not_behind_at_ = 0;
 };
 

@@ -28,8 +28,9 @@ class Participant {
   //   stale_epoch  A newer producer epoch has fenced the writer.
   //   no_space     There are too many open or aborted transactions.
   [[nodiscard]] virtual std::expected<Index, Errc> enter(const txn::Writer& writer) = 0;
-  // Returns the coordinator's response for the branch that began at the committed entry `branch`, or nullopt
-  // if there is no response yet. ErrorCode::none means that the branch belongs to the transaction.
+  // Returns the coordinator's response to the request to confirm a branch, or nullopt if there is no response
+  // yet. `branch` is the index that enter() returned, and that entry must be committed. ErrorCode::none means
+  // that the coordinator has accepted the branch as part of the transaction.
   [[nodiscard]] virtual std::optional<wire::ErrorCode> branch_status(std::int64_t producer,
                                                                      Index branch) const = 0;
 
@@ -37,8 +38,8 @@ class Participant {
   // because it is not the leader, it drops the message. Dropping is safe because the coordinator resends
   // unconfirmed decisions and the leader repeats unanswered requests.
   virtual void receive(const txn::Message& message) = 0;
-  // Returns the messages to send to coordinators. Also retries abort markers that did not fit in the Raft
-  // log.
+  // Returns the messages to send to coordinators. Also tries again to append the abort markers for which the
+  // Raft log had no space earlier.
   [[nodiscard]] virtual std::vector<txn::Message> take_messages(Nanos now) = 0;
 
   // The usage of one of the Raft group's transaction limits.

@@ -67,14 +67,16 @@ struct BatchIds {
 struct PartitionIds {
   dedup::Window window;    // committed event ids
   dedup::Pending pending;  // ids that are uncommitted or belong to an open transaction
-  // On the leader, maps each id of an open transaction to the Raft index that began its transaction branch.
+  // Maps each event id of an open transaction to the index of the entry that began the transaction in this
+  // Raft group. Only the leader maintains this map.
   dedup::Pending undecided;
 };
 
 // Selects consumers by isolation level: read_uncommitted, read_committed or both.
 enum class Readers : std::uint8_t { of_uncommitted = 1, of_committed = 2, all = 3 };
 
-// A delayed fetch that waits for new data in a partition. The caller owns it and must unlink it.
+// A delayed fetch that waits for new data in a partition. The caller of Partition::add_waiter() owns the
+// waiter and must remove it from the partition's list.
 struct FetchWaiter : ListNode<FetchWaiter> {
   // Called with ok when `bytes` new bytes are committed, or with an error when the partition becomes
   // unavailable. It may unlink this waiter, but no other waiter of the partition.
@@ -126,9 +128,11 @@ struct SegmentBacklog : ListNode<SegmentBacklog> {
   explicit SegmentBacklog(Partition& owner) : partition(owner) {}
 
   Partition& partition;
-  std::uint64_t first = kNoEntry;  // oldest ring entry that is not being written, or kNoEntry
-  std::uint64_t last = kNoEntry;   // newest ring entry
-  std::uint64_t bytes = 0;         // includes the batches being written
+  // The serial number in the FrameRing of the oldest batch whose write has not started, or kNoEntry if there
+  // is none.
+  std::uint64_t first = kNoEntry;
+  std::uint64_t last = kNoEntry;  // serial number of the newest batch in the backlog
+  std::uint64_t bytes = 0;        // size of the backlog, including the batches being written
   Nanos waiting_since = 0;
 };
 
@@ -171,8 +175,9 @@ class Partition {
   [[nodiscard]] bool log_append_time() const { return log_append_time_; }
   // Returns the leader epochs of the committed records in ascending order.
   [[nodiscard]] const std::vector<EpochStart>& epochs() const { return memory_.epochs; }
-  // Returns the end of the newest known epoch at or below `epoch`. `current` is the current leader epoch. If
-  // that epoch has no records yet, it begins at the end of the partition log.
+  // Returns the newest known leader epoch that is not greater than `epoch`, together with its end offset. An
+  // epoch ends where the next one begins, or at the high watermark if no later epoch has committed records.
+  // `current` is the current leader epoch.
   [[nodiscard]] EpochEnd end_of_epoch(std::int32_t epoch, std::int32_t current) const;
   void add_waiter(FetchWaiter& waiter) { waiters_.push_back(waiter); }
 
@@ -198,8 +203,9 @@ class Partition {
     identity_.set_rolling(rules);
     log_->set_rolling(from, rules);
   }
-  // Sets the committed log start offset. The files may not have reached that offset yet, especially on a
-  // follower. A later catch_up_with_log_start() then completes the change.
+  // Sets the committed log start offset. The segment files may still end before `start`, especially on a
+  // follower. In that case, call catch_up_with_log_start() after more batches have been written, to apply the
+  // new offset to the files.
   void set_log_start(Offset start) {
     log_start_wanted_ = std::max(log_start_wanted_, start);
     catch_up_with_log_start();

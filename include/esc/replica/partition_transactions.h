@@ -1,9 +1,10 @@
 // The open and aborted transactions of one partition, according to the committed Raft log. Checkpoints and
 // snapshots store this state. It is never rebuilt from the records.
 //
-// A commit leaves neither state nor a marker. An abort appends a marker (a control batch) and records the
-// offset range from the transaction's first record to that marker. Consumers skip the producer's records in
-// that range.
+// When a transaction commits, it is removed from this state, and no marker (control batch) is written. When a
+// transaction aborts, the leader appends a marker, and this state keeps the offset range from the
+// transaction's first record to that marker. read_committed consumers skip the producer's records in that
+// range.
 //
 // Threading: the Raft group's CPU core; no I/O. Memory: 32 bytes per aborted transaction until its marker is
 // deleted or compacted, and 24 bytes per event id (record deduplication key) of an open transaction.
@@ -41,7 +42,9 @@ struct AbortedTransaction {
   std::int64_t producer = -1;
   Offset first;
   Offset marker;
-  Offset stable;  // no transaction with a later marker begins before this offset
+  // Every transaction that was aborted after this one begins at or after this offset. each_aborted() uses the
+  // bound to end its search early.
+  Offset stable;
   static void describe(auto& fields, auto& self) {
     fields(self.producer, self.first, self.marker, self.stable);
   }
@@ -50,10 +53,11 @@ struct AbortedTransaction {
 struct PartitionTransactions {
   std::vector<OpenTransaction> open;       // sorted by first offset
   std::deque<AbortedTransaction> aborted;  // sorted by marker offset
-  // The offset after the last transactional batch that this state reflects. The files may contain later
-  // batches after an abandoned snapshot fetch.
+  // The offset after the last transactional batch that this state reflects. The segment files can contain
+  // batches beyond this offset if the replica received part of a snapshot and then abandoned the fetch.
   Offset known_until{0};
-  // Aborted transactions before this offset are no longer listed, because compaction removed their records.
+  // `aborted` no longer lists the transactions whose markers precede this offset, because their records have
+  // been deleted or removed by compaction.
   Offset forgotten_until{0};
 
   [[nodiscard]] OpenTransaction* find_open(std::int64_t producer) {

@@ -41,10 +41,11 @@ struct RaftGroupParts;
 
 class RaftGroup final {
  public:
-  // Recovers the replica from its checkpoint and WAL, and blocks until done. Fails if the data is damaged. In
-  // a cluster of three or more nodes, it then also marks the data for quarantine and calls
-  // owner.on_damaged(). `pump` must run one event loop iteration, so that I/O started by the replay can
-  // finish.
+  // Recovers the replica from its checkpoint and WAL, and blocks until done. `pump` must run one event loop
+  // iteration, so that I/O started by the replay can finish.
+  //
+  // The call fails if the data is damaged. In a cluster of three or more nodes, it then also marks the data
+  // as damaged and calls owner.on_damaged(). The next open() moves marked data to a quarantine directory.
   [[nodiscard]] static Result<std::unique_ptr<RaftGroup>> open(io::Env env, obs::LogSource log,
                                                                const RaftGroupOptions& options,
                                                                RaftGroupObserver& listener,
@@ -62,19 +63,22 @@ class RaftGroup final {
   [[nodiscard]] bool disk_full() const;
   // Appends one validated record batch and assigns its offsets and leader epoch.
   //
-  // An idempotent producer's batch must continue its sequence, or the call fails with stale_epoch or
-  // out_of_order. For a retried batch, the call returns the position of the original.
+  // An idempotent producer's batch must continue that producer's sequence, or the call fails with stale_epoch
+  // or out_of_order. For a retried batch, the call returns the position at which the batch was first
+  // appended.
   //
-  // `ids` holds one event id (a client-supplied deduplication key) per record. Records with known ids are
-  // dropped. If all are dropped, the call returns the offset of the first record's original. The caller must
-  // wait for the commit even for duplicates.
+  // `ids` holds one event id (a client-supplied deduplication key) per record. A record is dropped as a
+  // duplicate if the partition already has its id. If all records are dropped, the call returns the offset of
+  // the stored record that has the batch's first id. The caller must wait for the commit even then, because
+  // that record may still be uncommitted.
   //
-  // Pass `max_timestamp` if it was computed from the records, because the batch header may be wrong. Pass
-  // `writer` for a transactional batch, which can also fail like Participant::enter().
+  // If the caller has computed the maximum timestamp from the records, it should pass `max_timestamp`,
+  // because the value in the batch header may be wrong. A transactional batch requires `writer`, and the call
+  // can then also return the errors of Participant::enter().
   //
   // The error already_exists means that another open transaction has one of the ids. The error busy means
-  // that the ring is full or that ids must be read from disk. After busy, retry this batch before any other
-  // batch with ids in this Raft group.
+  // that the ring is full or that stored ids must first be read from disk. After busy, retry this batch
+  // before appending any other batch with event ids to this Raft group.
   [[nodiscard]] std::expected<Appended, Errc> append_batch(Partition& partition, ByteView batch,
                                                            const BatchIds& ids = {},
                                                            std::optional<WallMs> max_timestamp = {},
@@ -83,20 +87,21 @@ class RaftGroup final {
   [[nodiscard]] bool holds_up(const Partition& partition, const BatchIds& ids,
                               const txn::Writer* writer) const;
   [[nodiscard]] Participant& participant();
-  // Appends a command. The ring reserves space for commands, so deletions work while batches are rejected.
+  // Appends a command, which is a Raft log entry other than a record batch. The ring reserves space for
+  // commands, so data can still be deleted while new batches are rejected.
   [[nodiscard]] std::expected<Index, Errc> append_command(logfmt::EntryKind kind, PartitionId partition,
                                                           ByteView body);
   // Adds `index` to the entries that the waiter waits for. Call it immediately after appending the entry.
   void expect(CommitWaiter& waiter, Index index) const;
-  // Starts waiting, at any time after expect(). `waiter.done` runs from do_work(), or from this call if the
-  // outcome is already known.
+  // Starts waiting for the entries passed to expect() to commit. It may be called at any time after expect().
+  // `waiter.done` runs from do_work(), or from this call if the outcome is already known.
   void wait_committed(CommitWaiter& waiter);
   // Confirms leadership for a linearizable read (ReadIndex, Raft dissertation 6.4). `waiter.done` receives ok
   // once a majority has acknowledged a heartbeat sent after this call. The local state then includes every
-  // write acknowledged before the call. It receives not_leader if confirmation fails, and runs from do_work()
-  // or from this call.
+  // write acknowledged before the call. If confirmation fails, `waiter.done` receives not_leader. The
+  // callback runs from do_work() or from this call.
   //
-  // All waiters share one round trip, and there is no disk I/O. A single voter needs no round trip.
+  // Concurrent waiters share a round trip, and there is no disk I/O. A single voter needs no round trip.
   void confirm_leadership(CommitWaiter& waiter);
 
   [[nodiscard]] std::expected<Index, Errc> create_partition(const PartitionIdentity& identity);
@@ -141,8 +146,8 @@ class RaftGroup final {
   [[nodiscard]] NodeId preferred_leader() const;
   // Transfers leadership to the preferred leader without the usual delay.
   void hurry_balance();
-  // Returns true if `node` may still be a member. This is always the case while a membership change is
-  // uncommitted.
+  // Returns true if `node` may still be a member. While a membership change is uncommitted, returns true for
+  // every node.
   [[nodiscard]] bool may_count(NodeId node) const;
   // Returns true if `node` is connected.
   [[nodiscard]] bool linked(NodeId node) const;
@@ -152,9 +157,10 @@ class RaftGroup final {
   // Sets whether this node's catalog (the cluster metadata) is up to date. The default is true. While it is
   // false, the node cannot serve clients as a leader, so it lets other nodes win elections first.
   void set_catalog_current(bool current);
-  // Returns the start number of `node`, a counter that detects rolled-back data (docs/formats/starts.md). For
-  // this node, it is the highest number that may be on disk. For a peer, it is the number durably recorded
-  // here.
+  // Returns the start number of `node`. Each replica increments this durable counter at startup and
+  // periodically afterward, so a lower number reveals that its data was replaced by an older copy
+  // (docs/formats/starts.md). For this node, the result is the highest number that may have reached the disk.
+  // For a peer, the result is the number that this node has durably stored for that peer.
   [[nodiscard]] std::uint64_t newest_start(NodeId node) const;
   // Starts transferring leadership to the member with the longest Raft log. handed_over() becomes true when
   // this node is no longer the leader, when no member can take over, or after a timeout.
@@ -170,8 +176,8 @@ class RaftGroup final {
   // Returns the highest partition id ever created in this Raft group, including deleted partitions.
   [[nodiscard]] PartitionId partition_max() const;
 
-  // Copies whole committed batches from memory, starting with the one that contains `offset`, while they fit
-  // `into` and begin before `until`.
+  // Copies whole committed batches from memory to `into`, starting with the one that contains `offset`. Stops
+  // at the first batch that does not fit or that begins at or after `until`.
   [[nodiscard]] TailCacheRead read_tail_cache(const Partition& partition, Offset offset, ByteSpan into,
                                               Offset until = Offset(INT64_MAX)) const;
   // Returns true if read_tail_cache() can serve `offset`, which must be below the high watermark.
@@ -189,7 +195,7 @@ class RaftGroup final {
   [[nodiscard]] EpochEnd end_of_epoch(const Partition& partition, std::int32_t epoch) const;
   // Returns the number of tracked idempotent producers.
   [[nodiscard]] std::uint32_t producers() const;
-  // Returns the number of producers evicted before they expired because the producer table was full.
+  // Returns how many unexpired producers have been evicted from the producer table to make room for others.
   [[nodiscard]] std::uint64_t producers_evicted() const;
   // Returns the committed state of the partition's idempotent producers.
   [[nodiscard]] std::vector<ProducerInfo> producers_of(const Partition& partition) const;
@@ -222,8 +228,8 @@ class RaftGroup final {
   [[nodiscard]] bool failed() const;
   [[nodiscard]] Term term() const;
   [[nodiscard]] Index commit_index() const;
-  // Returns true if this replica has committed everything committed before the current term, and has reached
-  // the commit index that the leader last reported.
+  // Returns true if this replica has applied all committed entries of earlier terms, and has also reached the
+  // commit index that the leader last reported.
   [[nodiscard]] bool caught_up() const;
   // Returns the time used for retention and expiry. It follows a majority of the node clocks
   // (raft_group_clock.h).
@@ -235,7 +241,9 @@ class RaftGroup final {
   [[nodiscard]] const wal::Log& wal() const;
   [[nodiscard]] const raft::Core& core() const;
   [[nodiscard]] const FrameRing& ring() const;
-  // Returns the random id that identifies this replica's data, or 0 on a standalone node.
+  // Returns the replica's incarnation, or 0 on a standalone node. The incarnation is a random id that is
+  // stored with the replica's data. A node that has lost its data gets a new one, which lets its peers detect
+  // the loss.
   [[nodiscard]] raft::Incarnation incarnation() const;
 
  private:

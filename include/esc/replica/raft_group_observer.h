@@ -43,12 +43,14 @@ class RaftGroupObserver {
                                txn::Verdict) {}
   // Called when the Raft group adopts a feature level, also during replay and when it loads a checkpoint.
   virtual void on_level(RaftGroupId, FeatureLevel) {}
-  // These save the state built by the callbacks above to a checkpoint, and restore it.
+  // save_metadata() serializes, for a checkpoint, the state that the observer has built from the callbacks
+  // above. load_metadata() restores that state.
   virtual void save_metadata(RaftGroupId group, std::vector<std::byte>& out) = 0;
   [[nodiscard]] virtual Status load_metadata(RaftGroupId group, ByteView state) = 0;
-  // Replaces save_metadata() at feature level 4 and above. Starts writing the current state to `out`, either
-  // completely or as the changes since the last call. The Raft group then calls save_some_metadata() until it
-  // returns true.
+  // Starts writing the observer's state to `out`. Writes the whole state if `everything` is true, and
+  // otherwise only the changes since the last call. The Raft group then calls save_some_metadata()
+  // repeatedly, which returns true when the state has been written. At feature level 4 and above, these two
+  // functions are used instead of save_metadata().
   virtual void begin_saving_metadata(RaftGroupId, StateRecords& /*out*/, bool /*everything*/) {}
   [[nodiscard]] virtual bool save_some_metadata(RaftGroupId) { return true; }
   // Called when a partition is created, recovered or deleted.

@@ -26,8 +26,10 @@ struct RaftGroupOptions {
   // defines the membership afterward. If this is empty, a node without `peers` is the only voter, and a node
   // with `peers` waits for set_initial_voters().
   raft::Configuration members{};
-  // True if a standalone node created the data directory. Such data is valid without an incarnation file
-  // (which identifies a replica's data), and the node may become the first member of a cluster.
+  // True if a standalone node created the data directory. A cluster member normally needs an incarnation
+  // file, whose random id lets peers detect that the member has lost its data. A standalone node writes no
+  // such file. This flag allows its data to be opened anyway, so that the node can become the first member of
+  // a cluster.
   bool began_alone = false;
   raft::Timeouts timeouts{};
   std::uint64_t cluster_id = 0;
@@ -45,8 +47,8 @@ struct RaftGroupOptions {
   // The approximate amount of checkpoint state that one event loop iteration serializes.
   std::uint64_t checkpoint_step_bytes = 32 * kKiB;
   Nanos retention_interval = 30 * kSecond;
-  // Limits on the bytes that compaction reads, writes and decompresses, and on its key map (32 bytes per
-  // key).
+  // The first limit is the rate at which compaction reads, writes and decompresses data. The second is the
+  // size of the map in which compaction tracks record keys, at 32 bytes per key.
   std::uint64_t compaction_bytes_per_second = 16 * kMiB;
   std::uint64_t compaction_memory_bytes = 16 * kMiB;
   std::uint64_t seed = 1;
@@ -68,10 +70,12 @@ struct RaftGroupOptions {
   // rebalancing.
   Nanos rebalance_after = 5 * kSecond;
   std::uint64_t recovery_bytes_per_second = 128 * kMiB;  // rate limit for fetching a snapshot
-  // How often the replica increments its durable start number and sends it to its peers. They use it to
-  // detect a rollback to an older copy of the data (docs/formats/starts.md).
+  // How often the replica increments its start number, a counter on disk, and sends the new value to its
+  // peers. If the replica later reports a lower number, the peers know that its data was replaced by an older
+  // copy (docs/formats/starts.md).
   Nanos start_renewal = 60 * kSecond;
-  // Fault injection for tests. The n-th WAL write of entries fails with EIO. 0 disables the fault.
+  // Fault injection for tests. With a value of n, the n-th write of entries to the WAL fails with EIO. The
+  // value 0 disables the fault.
   std::uint64_t fail_frame_after = 0;
 };
 

@@ -31,9 +31,10 @@ struct RaftGroupStats {
   std::uint64_t event_ids_seen_before = 0;  // records dropped as duplicates
   Nanos last_checkpoint_duration = 0;
   CompactionStats compaction;
-  std::uint64_t clock_differences = 0;  // how often the local clock diverged (raft_group_clock.h)
-  std::uint32_t damage_found = 0;       // reads that failed a checksum
-  std::uint32_t quarantined = 0;        // quarantined directories found at startup
+  // How often the local wall clock has diverged from the Raft group's expiry clock (raft_group_clock.h).
+  std::uint64_t clock_differences = 0;
+  std::uint32_t damage_found = 0;  // reads that failed a checksum
+  std::uint32_t quarantined = 0;   // quarantined directories found at startup
 };
 
 // Deduplication statistics, summed over all partitions.

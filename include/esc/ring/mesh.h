@@ -26,7 +26,7 @@ inline constexpr std::uint32_t kMeshCoresMax = 256;
 template <class Message>
 class Mesh {
  public:
-  // `capacity` messages per ring, a power of two. `waker` outlives the mesh.
+  // `capacity` is the number of messages per ring and must be a power of two. `waker` must outlive the mesh.
   Mesh(std::uint32_t cores, std::uint32_t capacity, Waker& waker) : cores_(cores), waker_(waker) {
     ESC_ASSERT(cores >= 1);
     ESC_ASSERT(cores <= kMeshCoresMax);
@@ -103,14 +103,16 @@ class Mesh {
   }
   void end_sleep(CoreId core) { gates_[checked(core)].awake(); }
 
-  // Counters of the core's own calls; read them on its thread.
+  // These return how many wake-ups `core` has sent, and how many of its try_send() calls found a full ring.
+  // Call them on that core's thread.
   [[nodiscard]] std::uint64_t wakes_sent(CoreId core) const { return own_[checked(core)].wakes; }
   [[nodiscard]] std::uint64_t sends_rejected(CoreId core) const { return own_[checked(core)].full; }
 
  private:
   // State that only one core touches.
   struct alignas(kCacheLineBytes) Own {
-    std::vector<std::uint8_t> fed;  // per target: sent to since the last flush
+    // Element i is 1 if this core has sent a message to core i since the last flush().
+    std::vector<std::uint8_t> fed;
     bool any_fed = false;
     std::uint32_t drain_first = 0;
     std::uint64_t wakes = 0;

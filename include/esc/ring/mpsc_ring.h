@@ -22,7 +22,7 @@ class MpscRing {
   static_assert(std::is_trivially_copyable_v<T>, "messages are copied between threads as bytes");
 
  public:
-  // `capacity` messages, a power of two, at least 2.
+  // `capacity` is the number of messages that the ring holds. It must be a power of two and at least 2.
   explicit MpscRing(std::uint32_t capacity)
       : mask_(capacity - 1), slots_(std::make_unique<Slot[]>(capacity)) {
     ESC_ASSERT(std::has_single_bit(capacity));
@@ -41,17 +41,18 @@ class MpscRing {
     std::uint64_t tail = tail_.load(std::memory_order_relaxed);
     while (true) {
       Slot& slot = slots_[tail & mask_];
-      // Acquire pairs with the consumer's release store of turn: it is done reading the slot.
+      // Acquire pairs with the release store in try_pop(), so the consumer has finished reading the slot.
       const std::uint64_t turn = slot.turn.load(std::memory_order_acquire);
       if (turn == tail) {
-        // Relaxed: the claim orders nothing; the release store of turn below publishes.
+        // Relaxed ordering is enough to claim the slot, because the release store below publishes the
+        // message.
         if (!tail_.compare_exchange_weak(tail, tail + 1, std::memory_order_relaxed)) continue;
         slot.message = message;
-        // Release pairs with the acquire load of turn in try_pop: the message is written.
+        // Release pairs with the acquire load in try_pop() and makes the message visible to the consumer.
         slot.turn.store(tail + 1, std::memory_order_release);
         return true;
       }
-      if (turn < tail) return false;  // still holds the message of one lap ago
+      if (turn < tail) return false;  // the slot still holds an unread message, so the ring is full
       tail = tail_.load(std::memory_order_relaxed);
     }
   }
@@ -59,10 +60,10 @@ class MpscRing {
   // Returns false if the ring is empty. Only the consumer may call it.
   [[nodiscard]] bool try_pop(T& message) {
     Slot& slot = slots_[head_ & mask_];
-    // Acquire pairs with the producer's release store of turn: the message is written.
+    // Acquire pairs with the release store in try_push(), so the message is completely written.
     if (slot.turn.load(std::memory_order_acquire) != head_ + 1) return false;
     message = slot.message;
-    // Release pairs with the acquire load of turn in try_push, one lap later.
+    // Release pairs with the acquire load in the try_push() call that next uses this slot.
     slot.turn.store(head_ + mask_ + 1, std::memory_order_release);
     ++head_;
     return true;

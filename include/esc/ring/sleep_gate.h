@@ -12,7 +12,8 @@
 
 namespace esc::ring {
 
-// The store-load fence of Dekker's algorithm; acquire and release cannot express it.
+// Orders earlier stores before later loads, as Dekker's algorithm requires. Acquire and release ordering do
+// not guarantee this.
 inline void full_fence() {
 #if defined(__SANITIZE_THREAD__) && !defined(__clang__)
 #pragma GCC diagnostic push
@@ -30,7 +31,8 @@ class alignas(kCacheLineBytes) SleepGate {
   // Marks the consumer as sleeping. It must then recheck every queue before it sleeps, and call awake()
   // afterward whether or not it slept.
   void announce() {
-    // Relaxed: the fence orders it before the sleeper's loads; it pairs with the one in claim_wake().
+    // The store can be relaxed, because the fence orders it before the consumer rechecks its queues. The
+    // fence pairs with the one in claim_wake().
     sleeping_.store(true, std::memory_order_relaxed);
     full_fence();
   }
@@ -40,7 +42,8 @@ class alignas(kCacheLineBytes) SleepGate {
   // Returns true if the sender, which has just pushed, must wake the consumer. Only one sender gets true.
   [[nodiscard]] bool claim_wake() {
     full_fence();  // pairs with the one in announce()
-    // Relaxed, because a wake-up carries no data. Loading first keeps a running core's cache line shared.
+    // Relaxed ordering is enough, because a wake-up carries no data. While the consumer is running, the load
+    // avoids the exchange, which would take exclusive ownership of the cache line.
     return sleeping_.load(std::memory_order_relaxed) && sleeping_.exchange(false, std::memory_order_relaxed);
   }
 

@@ -15,7 +15,8 @@
 
 namespace esc::ring {
 
-// Two 64-byte lines, because adjacent-line prefetching causes false sharing within a pair.
+// The alignment that separates the data of different threads. It spans two 64-byte cache lines, because CPUs
+// prefetch lines in pairs, which can cause false sharing between adjacent lines.
 inline constexpr std::size_t kCacheLineBytes = 128;
 inline constexpr std::uint32_t kCapacityMax = 1u << 24;
 
@@ -24,7 +25,7 @@ class SpscRing {
   static_assert(std::is_trivially_copyable_v<T>, "messages are copied between threads as bytes");
 
  public:
-  // `capacity` messages, a power of two.
+  // `capacity` is the number of messages that the ring holds. It must be a power of two.
   explicit SpscRing(std::uint32_t capacity)
       : mask_(capacity - 1), slots_(std::make_unique_for_overwrite<T[]>(capacity)) {
     ESC_ASSERT(std::has_single_bit(capacity));
@@ -37,14 +38,15 @@ class SpscRing {
 
   // Returns false if the ring is full. Producer only.
   [[nodiscard]] bool try_push(const T& message) {
-    const std::uint32_t tail = producer_.tail.load(std::memory_order_relaxed);  // only we store it
+    // Relaxed ordering is enough, because only the producer writes `tail`.
+    const std::uint32_t tail = producer_.tail.load(std::memory_order_relaxed);
     if (tail - producer_.head_seen > mask_) {
-      // Acquire pairs with the consumer's release store of head: its reads of the slot are over.
+      // Acquire pairs with the release store in consume(), so the consumer has finished reading the slot.
       producer_.head_seen = consumer_.head.load(std::memory_order_acquire);
       if (tail - producer_.head_seen > mask_) return false;
     }
     slots_[tail & mask_] = message;
-    // Release pairs with the acquire loads of tail in consume() and empty(): the slot is written.
+    // Release pairs with the acquire loads in consume() and empty() and makes the message visible.
     producer_.tail.store(tail + 1, std::memory_order_release);
     return true;
   }
@@ -56,13 +58,15 @@ class SpscRing {
     return capacity() - (producer_.tail.load(std::memory_order_relaxed) - producer_.head_seen);
   }
 
-  // Consumer only. Calls f(const T&) for at most `budget` messages, in order; returns how many.
-  // f gets a copy, so it may push into any ring; slots are handed back once, at the end.
+  // Calls f(const T&) for at most `budget` messages, in order, and returns their number. `f` receives a copy
+  // of each message and may push into any ring. The slots become free for the producer only after the last
+  // call of `f`. Only the consumer may call this function.
   template <class F>
   std::uint32_t consume(std::uint32_t budget, F&& f) {
-    const std::uint32_t head = consumer_.head.load(std::memory_order_relaxed);  // only we store it
+    // Relaxed ordering is enough, because only the consumer writes `head`.
+    const std::uint32_t head = consumer_.head.load(std::memory_order_relaxed);
     if (consumer_.tail_seen == head) {
-      // Acquire pairs with the producer's release store of tail: the slots up to it are written.
+      // Acquire pairs with the release store in try_push(), so all slots before `tail` are written.
       consumer_.tail_seen = producer_.tail.load(std::memory_order_acquire);
     }
     const std::uint32_t ready = consumer_.tail_seen - head;
@@ -71,7 +75,7 @@ class SpscRing {
       const T message = slots_[(head + i) & mask_];
       f(message);
     }
-    // Release pairs with the producer's acquire load of head: we no longer read these slots.
+    // Release pairs with the producer's acquire load of `head` and allows it to reuse these slots.
     if (count > 0) consumer_.head.store(head + count, std::memory_order_release);
     return count;
   }
@@ -88,15 +92,15 @@ class SpscRing {
   }
 
  private:
-  // The fields that the producer writes, on separate cache lines.
+  // The fields that the producer writes. They share no cache line with the consumer's fields.
   struct alignas(kCacheLineBytes) Producer {
     std::atomic<std::uint32_t> tail{0};  // next position to write
-    std::uint32_t head_seen = 0;         // a past value of head: never ahead of the real one
+    std::uint32_t head_seen = 0;         // cached copy of Consumer::head, which may be outdated
   };
-  // The fields that the consumer writes, on separate cache lines.
+  // The fields that the consumer writes. They share no cache line with the producer's fields.
   struct alignas(kCacheLineBytes) Consumer {
     std::atomic<std::uint32_t> head{0};  // next position to read
-    std::uint32_t tail_seen = 0;         // a past value of tail
+    std::uint32_t tail_seen = 0;         // cached copy of Producer::tail, which may be outdated
   };
 
   const std::uint32_t mask_;

@@ -47,8 +47,9 @@ struct RecordDisplay {
 [[nodiscard]] Task<Outcome<async_client::Offsets>> ends_of(
     Kafka& kafka, const std::string& topic, const RecordFilter& filter,
     client::Isolation isolation = client::Isolation::read_uncommitted);
-// Returns the offsets at which a reader starts for `point`, like async_client::offsets_of(). If the point is
-// the last N records and N is small, it reads the records to get an exact count.
+// Returns the offset in each partition that corresponds to the starting position `point`, like
+// async_client::offsets_of(). If `point` selects the last N records and N is small, the function reads those
+// records to find exactly where they begin.
 [[nodiscard]] Task<Outcome<async_client::Offsets>> begins_of(
     Kafka& kafka, const std::string& topic, Point point, const async_client::Offsets& ends,
     client::Isolation isolation = client::Isolation::read_uncommitted);

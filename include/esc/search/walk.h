@@ -34,7 +34,8 @@ struct WalkOptions {
   std::size_t wanted = 50;                 // the maximum number of records to return
   RecordDisplay look{};                    // how records are formatted
   ScanThrottle::Reader* reader = nullptr;  // must outlive the walk; null for a short, unthrottled walk
-  std::size_t held_max = 32 * kMiB;        // the buffer size in bytes, divided among concurrent searches
+  // The maximum size of the buffered matches in bytes. Concurrent searches each use a fraction of it.
+  std::size_t held_max = 32 * kMiB;
 };
 
 class Walk {
@@ -79,8 +80,9 @@ class Walk {
     std::int64_t first = 0;
     std::int64_t last = 0;
     std::deque<MatchedRecord> found{};  // buffered matches, in the order of delivery
-    // The timestamp of the examined record that adjoins the unread range, or nullopt before the first read.
-    // The merge assumes that no unread record of this partition precedes that time in the walk's direction.
+    // The timestamp of the record at the boundary between the examined and the unread offsets, or nullopt
+    // before the first read. A forward walk assumes that the partition's unread records are no older than
+    // this time. A backward walk assumes that they are no newer.
     std::optional<std::int64_t> edge{};
     std::int64_t part_events = 0;  // the number of offsets in the next Part
     std::int64_t event_bytes = 0;  // the recent average record size
@@ -127,7 +129,7 @@ class Walk {
   [[nodiscard]] Task<Outcome<void>> read_some(std::vector<Cursor*> cursors);
   Task<void> read_part(Cursor& cursor);
   [[nodiscard]] Task<Outcome<void>> read_between(Cursor& cursor, Part part);
-  // Returns the Part that adjoins the offset `edge` in the walk's direction.
+  // Returns the Part that begins at offset `edge` in a forward walk, or that ends there in a backward walk.
   [[nodiscard]] Part part_at(const Cursor& cursor, std::int64_t edge) const;
   static void size_next_part(Cursor& cursor, std::int64_t events);
   // Returns the response for the start of `part`, and uses the prefetched response if it matches.
@@ -136,7 +138,7 @@ class Walk {
   // Fetches with read_committed, to learn which transactions were aborted. If the broker omits the records at
   // `offset` because they are aborted or not yet stable, fetches them with read_uncommitted.
   [[nodiscard]] Task<Fetched> fetch(std::int32_t partition, std::int64_t offset, std::int32_t bytes_max);
-  // Fetches from the partition's leader, and waits for one if necessary.
+  // Fetches from the partition's leader. If the partition has no leader, waits for an election.
   [[nodiscard]] Task<Fetched> fetch_as(client::Isolation isolation, std::int32_t partition,
                                        std::int64_t offset, std::int32_t bytes_max);
   [[nodiscard]] Task<Outcome<void>> find_leaders();
@@ -158,8 +160,9 @@ class Walk {
   const RecordFilter& filter_;
   const WalkOptions options_;
   std::vector<Cursor> cursors_;
-  std::size_t held_max_ = 0;  // the buffer size of each cursor in bytes; one record always fits
-  std::int64_t way_ = 0;      // the total number of offsets to read
+  // The size limit of each cursor's `found` buffer in bytes. An empty buffer accepts a record of any size.
+  std::size_t held_max_ = 0;
+  std::int64_t way_ = 0;  // the total number of offsets to read
   std::int64_t searched_ = 0;
   std::int64_t bytes_ = 0;
   std::map<std::int32_t, std::string> leaders_;  // addresses by partition

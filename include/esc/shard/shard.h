@@ -54,8 +54,8 @@ struct NodeControl {
   std::atomic<bool> all_recovered{false};     // set by the main thread
   std::atomic<std::uint32_t> listen_port{0};  // set by shard 0 when the node serves
   std::atomic<bool> serves{false};            // set by shard 0 while the node can direct clients to leaders
-  // True while kafka.authorization is "on". The node saves the value for its next start. Shard 0 updates it,
-  // but clears it only when the cluster metadata on this node is up to date.
+  // True while kafka.authorization is "on". The node saves the value for its next start. Shard 0 updates the
+  // flag. It sets the flag to false only when this node's cluster metadata is up to date.
   std::atomic<bool> authorization_enforced{false};
   std::atomic<bool> stop{false};  // set by the main thread
   std::atomic<std::uint32_t> shards_drained{0};
@@ -68,13 +68,16 @@ struct NodeControl {
   // after cluster bootstrap.
   std::atomic<std::uint32_t> groups_wanted{0};
   std::atomic<std::uint32_t> later_groups_wanted{0};
-  // `clocks` is the offset from this node's monotonic clock to the wall time derived from the reachable
-  // nodes. The value kOwnClock means that the node uses its own wall clock.
+  // `clocks` converts this node's monotonic time to the cluster's wall time, which is the median of the
+  // connected nodes' clocks. It holds the difference between the two, or kOwnClock if the node uses its own
+  // wall clock.
   static constexpr WallMs kOwnClock = INT64_MIN;
-  std::atomic<WallMs> clocks{kOwnClock};   // set by the core that owns Raft group 0
-  SideThread* side_thread = nullptr;       // runs slow calls; if null, they run on the data cores
-  SideThread* handshake_thread = nullptr;  // runs client TLS handshakes, so they do not delay records
-  SideThread* link_thread = nullptr;       // runs peer TLS handshakes, so they do not wait for clients
+  std::atomic<WallMs> clocks{kOwnClock};  // set by the core that owns Raft group 0
+  SideThread* side_thread = nullptr;      // runs slow calls; if null, they run on the data cores
+  // Runs the TLS handshakes of clients, which would otherwise delay requests on the data cores.
+  SideThread* handshake_thread = nullptr;
+  // Runs the TLS handshakes with other nodes, so that these do not queue behind client handshakes.
+  SideThread* link_thread = nullptr;
   // The eventfd on which the main thread sleeps, or -1 if there is none. Shards write to it to report state
   // changes.
   int main_wake_fd = -1;
@@ -108,9 +111,10 @@ using PeerAddress = peer::PeerAddress;  // the address of another node's peer po
 
 struct ShardOptions {
   CoreId core{0};
-  std::uint32_t groups = 1;          // Raft groups on the node; group g runs on core g % cores
-  std::uint32_t later_groups = 0;    // how many of them were added after cluster bootstrap
-  bool takes_group_count = false;    // a new node may restart with the cluster's Raft group count
+  std::uint32_t groups = 1;        // Raft groups on the node; group g runs on core g % cores
+  std::uint32_t later_groups = 0;  // how many of them were added after cluster bootstrap
+  // True if this node is new and may restart to adopt the cluster's number of Raft groups.
+  bool takes_group_count = false;
   std::optional<std::uint32_t> cpu;  // if set, the thread is pinned to this CPU
   Idle idle = Idle::adaptive;
   Nanos idle_spin = 20 * kMicrosecond;
@@ -231,8 +235,8 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
     CoreId to;
     Message message;
   };
-  // Messages that wait, in order, because a mesh ring was full. The number of requests and sockets in the
-  // process bounds the size.
+  // Outgoing messages that did not fit in a mesh ring, in sending order. Each one belongs to a request or a
+  // socket, so the queue cannot grow without bound.
   std::vector<Pending> outbox_;
   std::atomic<std::uint64_t> turns_{0};
   Phase phase_ = Phase::recovered;
@@ -242,7 +246,9 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   Nanos drain_deadline_ = 0;
   Nanos next_disk_watch_ = 0;
   Nanos disk_hangs_since_ = 0;  // start of the current disk stall, or 0 if there is none
-  Nanos served_at_ = 0;         // on core 0, when any Raft group last had a leader; 0 if never
+  // The last time at which at least one Raft group had a leader, or 0 if none has had one. Only core 0 uses
+  // it.
+  Nanos served_at_ = 0;
   std::uint32_t next_core_ = 0;
   bool looked_for_users_ = false;
 };

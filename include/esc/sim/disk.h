@@ -37,8 +37,9 @@ class SimDisk final : public io::Disk {
     stalled_until_ = until;
     stalled_part_ = std::move(path_part);
   }
-  // Drops the operations in flight and reports interrupted writes to the file system. Their owners may then
-  // be destroyed. Use it instead of crash() when several disks share one file system.
+  // Drops the operations in flight and reports interrupted writes to the file system. The objects that
+  // submitted the operations may then be destroyed. If several disks share one file system, call this
+  // function on each disk and then call FileSystem::crash() once.
   void interrupt(CrashKind kind);
   // Simulates a power failure or a killed process by calling interrupt() and then FileSystem::crash().
   void crash(CrashKind kind);

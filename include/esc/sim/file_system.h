@@ -92,7 +92,7 @@ class FileSystem {
   [[nodiscard]] const std::string& path_of(int fd) const;
   [[nodiscard]] int read(int fd, std::uint64_t offset, ByteSpan into, std::uint64_t& transferred) const;
   [[nodiscard]] int write(int fd, std::uint64_t offset, ByteView bytes);
-  // Records a write that a crash interrupted. A random part of it reaches the disk.
+  // Simulates a write that a crash interrupted. A random part of the data reaches the disk.
   void write_interrupted(int fd, std::uint64_t offset, ByteView bytes, CrashKind kind);
   [[nodiscard]] int truncate(int fd, std::uint64_t bytes);
   [[nodiscard]] int allocate(int fd, std::uint64_t offset, std::uint64_t length);
@@ -118,7 +118,8 @@ class FileSystem {
     std::vector<std::byte> stable;
     std::vector<Unstable> unstable;
   };
-  // A direct write that has outlived its process. It completes when operations() reaches `at`.
+  // An O_DIRECT write that was in flight when its process was killed. The write completes when operations()
+  // reaches `at`.
   struct LateWrite {
     std::shared_ptr<Inode> inode;
     std::uint64_t offset = 0;

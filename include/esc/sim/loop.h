@@ -64,10 +64,12 @@ class SimLoop final : public io::Loop {
   void set_run(std::function<void()> run) { run_ = std::move(run); }
   // Schedules the core's first run.
   void start() { wake(); }
-  // Updates now() and runs the due callbacks. This completes a poll() that would have slept.
+  // Updates now() and runs the due callbacks. A real poll() does this after it wakes up. The simulated poll()
+  // returns instead of sleeping, so the run callback calls this function at the wake-up time.
   std::uint32_t deliver();
-  // Sets blocking mode, for code such as recovery. In this mode, poll() waits by running the simulation's
-  // events, and the run callback is deferred.
+  // Enables or disables blocking mode, which is for code that waits for I/O in a loop, such as recovery. In
+  // this mode, poll() waits by advancing the simulation itself. The callback given to set_run() is deferred
+  // until the mode ends.
   void set_blocking(bool blocking);
   // Stops or resumes the core while time continues, like SIGSTOP and SIGCONT.
   void pause(bool paused);

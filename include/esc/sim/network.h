@@ -67,8 +67,9 @@ class Network {
   [[nodiscard]] bool blocked(HostNumber from, HostNumber to) const { return blocked_.contains({from, to}); }
   // Resets every connection between the two hosts.
   void reset(HostNumber a, HostNumber b);
-  // Kills the host's process, with its listeners and connections. If `power` is true, the host also stops
-  // responding until boot(). Peers then see a timeout, or a reset after the host has booted.
+  // Kills the host's process, with its listeners and connections. If `power` is true, the call simulates a
+  // power failure, and the host does not respond until boot(). Peers then see a timeout, or a connection
+  // reset after the host has booted.
   void kill(HostNumber host, bool power);
   void boot(HostNumber host);
 

@@ -46,17 +46,19 @@ inline constexpr std::uint64_t kSegmentBytesMax = 2 * kGiB;
 // replicas and WAL replays roll at the same offsets.
 struct RollRules {
   std::uint64_t bytes = 256 * kMiB;  // maximum segment size; at most kSegmentBytesMax
-  // Rolls before a batch whose maximum timestamp is more than `ms` after that of the segment's first batch
-  // (KIP-33). -1 disables rolling by time.
+  // A batch starts a new segment if its maximum timestamp is more than `ms` later than the maximum timestamp
+  // of the active segment's first batch (KIP-33). The value -1 disables rolling by time.
   std::int64_t ms = -1;
   bool operator==(const RollRules&) const = default;
 };
 
 struct Options {
-  std::uint64_t segment_bytes = 256 * kMiB;        // initial RollRules
-  std::int64_t segment_ms = -1;                    //
-  std::uint32_t index_interval_bytes = 32 * 1024;  // initial value; doubles when a segment's index is full
-  std::uint64_t write_back_bytes = 1 * kMiB;       // new bytes that trigger writeback (sync_range)
+  std::uint64_t segment_bytes = 256 * kMiB;  // initial RollRules
+  std::int64_t segment_ms = -1;              //
+  // The initial distance in bytes between index entries. A segment doubles the distance when its index is
+  // full.
+  std::uint32_t index_interval_bytes = 32 * 1024;
+  std::uint64_t write_back_bytes = 1 * kMiB;  // new bytes that trigger writeback (sync_range)
   // Appends of at least this size and below 256 KiB use O_DIRECT. Smaller appends are combined in the page
   // cache, and larger ones use uncached buffered writes. Must be at least kBlockBytes.
   std::uint64_t direct_bytes_min = 16 * kKiB;
@@ -78,7 +80,7 @@ struct FileWaiter {
   FileWaiter* next = nullptr;
 };
 
-// The part of an operation that belongs to the implementation while it is in flight.
+// The working state of an operation in flight. Only the implementation may access it.
 struct OpState {
   io::DiskOp disk{};
   FileWaiter file{};
@@ -96,8 +98,9 @@ struct BatchRef {
   Offset base_offset;
   Offset last_offset;
   WallMs max_timestamp = 0;
-  // The time at which the batch was appended, if its record timestamps are missing or may be wrong, and
-  // otherwise -1. Retention measures age from the later of this time and `max_timestamp`.
+  // The time at which the batch was appended, or -1 if that time is not needed. It is set only if the record
+  // timestamps are missing or may be wrong. Retention measures age from the later of this time and
+  // `max_timestamp`.
   WallMs appended_ms = -1;
 };
 
@@ -106,7 +109,7 @@ struct AppendOp {
   std::span<const BatchRef> batches;  // consecutive offsets, starting at the log's next offset; at most 256
   Done done = nullptr;
   void* context = nullptr;
-  // Private while in flight.
+  // The implementation uses the remaining fields while the operation is in flight.
   detail::OpState state{};
   Appender* appender = nullptr;
   struct iovec* pieces = nullptr;
@@ -128,14 +131,15 @@ struct ReadOp {
   // read at next_offset() also succeeds with empty `bytes`, but leaves this field 0. A read never returns
   // batches that were appended after it began.
   std::uint32_t first_batch_bytes = 0;
-  // Private while in flight.
+  // The implementation uses the remaining fields while the operation is in flight.
   detail::OpState state{};
   Reader* reader = nullptr;
   std::uint64_t arrived = 0;  // bytes read into the buffer so far
   ReadOp* next = nullptr;
 };
 
-inline constexpr std::size_t kTimeScratchBytesMin = 4 * kKiB;  // 64 KiB is a good size
+// The minimum size of TimeOp::scratch. The recommended size is 64 KiB.
+inline constexpr std::size_t kTimeScratchBytesMin = 4 * kKiB;
 
 struct TimeOp {
   using Done = void (*)(TimeOp&, Errc);
@@ -144,11 +148,12 @@ struct TimeOp {
   ByteSpan scratch;      // read buffer of at least kTimeScratchBytesMin
   Done done = nullptr;
   void* context = nullptr;
-  // The result. `offset` is -1 if no record matches. A compressed batch is not decompressed, so the result is
-  // its first offset and its maximum timestamp, which may belong to a deleted record.
+  // The result. `offset` is -1 if no record matches. The search does not decompress batches. If the match is
+  // in a compressed batch, the result is that batch's first offset and maximum timestamp. That timestamp may
+  // belong to a record that has been deleted.
   Offset offset{-1};
   WallMs found_timestamp = -1;
-  // Private while in flight.
+  // The implementation uses the remaining fields while the operation is in flight.
   detail::OpState state{};
   TimeFinder* finder = nullptr;
   std::uint64_t batch_end = 0;  // end position of the batch being scanned, or 0
@@ -160,7 +165,7 @@ struct SyncOp {
   using Done = void (*)(SyncOp&, Errc);
   Done done = nullptr;
   void* context = nullptr;
-  // Private while in flight.
+  // The implementation uses this field while the operation is in flight.
   detail::OpState state{};
 };
 
@@ -178,7 +183,9 @@ struct PartitionState {
   };
   std::vector<Segment> segments;  // ascending; the last one is active
   Offset compacted_until{0};      // keys are unique below this offset
-  WallMs tombstones_until = 0;    // when all compacted tombstones may be removed; 0 if there are none
+  // The time after which all tombstones that compaction has kept so far may be removed, or 0 if it has kept
+  // none.
+  WallMs tombstones_until = 0;
 };
 
 // Retention limits by age and size, where -1 means unlimited. Retention deletes only whole segments.
@@ -187,8 +194,8 @@ struct RetentionRules {
   std::int64_t bytes = -1;  // delete a segment if the later ones total at least this size
   WallMs now_ms = 0;
   bool last_too = false;  // also consider the active segment; set only if no append is pending
-  // A lower bound on the time from which retention measures a segment's age. It applies only to the active
-  // segment and to segments without record timestamps. With the default, those segments never expire by age.
+  // The active segment and segments without record timestamps are treated as if they had been written no
+  // earlier than this time. With the default value, those segments never expire by age.
   WallMs since_ms = INT64_MAX;
 };
 
@@ -216,8 +223,8 @@ struct CompactionResult {
   std::uint64_t records_removed = 0;
 };
 
-// A request to compact the sealed segments, starting with the oldest, as far as their keys fit in
-// `memory_bytes`.
+// A request to compact the sealed segments. Compaction starts with the oldest segment and covers as many
+// records as a key map of `memory_bytes` can track.
 struct CompactOp {
   using Done = void (*)(CompactOp&, Errc);
   CompactionRules rules;
@@ -225,7 +232,9 @@ struct CompactOp {
   std::uint64_t memory_bytes = 16 * kMiB;  // size of the key map, at 32 bytes per key
   // The SipHash key with which the key map hashes record keys.
   std::uint64_t hash_key[2] = {};
-  FateOf fate_of{};  // called for transactional batches; `unknown` ends the compaction with busy
+  // Returns the outcome of a transactional batch. If the outcome is `unknown`, the compaction fails with
+  // Errc::busy.
+  FateOf fate_of{};
   std::uint32_t slice_bytes = 64 * kKiB;  // size of each read; a larger batch is read whole
   // Called with the number of bytes processed after each slice (a bounded step of the compaction). The
   // compaction then pauses until continue_compaction(), which lets the caller throttle it.
@@ -233,15 +242,16 @@ struct CompactOp {
   Done done = nullptr;
   void* context = nullptr;
   CompactionResult result;
-  // Private while in flight.
+  // The implementation uses this field while the operation is in flight.
   detail::OpState state{};
 };
 
 class PartitionLog {
  public:
   // Opens a partition log from its checkpointed `state`. This call blocks. Bytes beyond the checkpointed size
-  // are ignored, because WAL replay rewrites them. A short or missing file fails with Errc::corruption and
-  // its path. A new partition has a default PartitionState, and its first append creates the directory.
+  // are ignored, because WAL replay rewrites them. If a segment file is missing or too short, the call fails
+  // with Errc::corruption, and the error names the file. For a new partition, pass a default PartitionState.
+  // The first append then creates the directory.
   [[nodiscard]] static Result<std::unique_ptr<PartitionLog>> open(io::Files& files, io::Disk& disk,
                                                                   const std::string& directory,
                                                                   const Options& options,
@@ -297,13 +307,14 @@ class PartitionLog {
   // Drops all segments and continues at `offset`, which must be at least next_offset(). This is used when a
   // snapshot starts after the local records. Files remain until release_removed(). Requires idle().
   virtual void skip_to(Offset offset) = 0;
-  // Starts an empty log at any `offset` and keeps the old segments as a fallback. Before the next checkpoint,
-  // call keep_new() to drop them, or return_to_old() to restore them and drop the new ones. Requires idle().
+  // Restarts the partition log empty at `offset`, which may be below next_offset(). The old segments are kept
+  // as a fallback. Before the next checkpoint, the caller must choose between the new and the old segments by
+  // calling keep_new() or return_to_old(). Requires idle().
   virtual void start_over(Offset offset) = 0;
   // Drops the old segments that start_over() kept.
   virtual void keep_new() = 0;
-  // Records that the appended batches came from a replica that was compacted up to `until` (see
-  // PartitionState).
+  // Sets PartitionState::compacted_until and PartitionState::tombstones_until. Call it after appending
+  // batches that were copied from a replica that had already compacted them.
   virtual void set_compacted(Offset until, WallMs tombstones_until) = 0;
   // Restores the segments that start_over() kept, and drops those written since.
   virtual void return_to_old() = 0;
@@ -323,8 +334,8 @@ class PartitionLog {
   virtual void continue_compaction() = 0;
   virtual void cancel_compaction() = 0;  // `done` may run inside this call; no-op if not compacting
 
-  // Reports that the checkpoint started with the last sync() is durable, and deletes the segments dropped
-  // before that sync(). Segments dropped later wait for the next checkpoint.
+  // Deletes the files of the segments that were dropped before the last sync(). Call it once the checkpoint
+  // that requested that sync() is durable. Segments dropped later wait for the next checkpoint.
   virtual void release_removed() = 0;
   // Deletes all segment and index files in the background, then calls `done`. Keep the object alive until
   // then.

@@ -1,5 +1,6 @@
-// Tracks the sequences of a Raft group's idempotent producers and allocates producer ids. All replicas have
-// the same committed state. The leader also tracks its uncommitted batches.
+// Tracks the sequence numbers of a Raft group's idempotent producers and allocates producer ids. All replicas
+// have the same committed state. The leader also tracks the batches that it has appended but not yet
+// committed. To allocate ids, the leader first reserves a block of them with a Raft log entry.
 //
 // Threading: the Raft group's CPU core. Memory: see ProducerTable.
 #pragma once
@@ -55,7 +56,8 @@ class Producers {
   std::uint64_t ids_given_ = 0;  // number of ids in this Raft group's committed blocks
   std::uint64_t next_id_ = 0;    // next id in this leader's block
   std::uint64_t ids_end_ = 0;
-  Index block_entry_{0};  // the uncommitted entry with the next block, or 0
+  // The index of the uncommitted entry that reserves the next block of ids, or 0 if there is none.
+  Index block_entry_{0};
 };
 
 }  // namespace esc::replica

@@ -53,8 +53,10 @@ class Compactor {
   // The conditions for compacting a partition again.
   struct Wait {
     Nanos until = 0;  // retry time after a failure
-    // The checkpoint count to wait for. A member that fetches a snapshot compares its data with the
-    // checkpoint. The checkpoint must never be two passes old, because the second pass removes tombstones.
+    // The partition is not compacted again until RaftGroupStats::checkpoints reaches this value, so that a
+    // checkpoint lies between any two compactions. A member that fetches a snapshot uses the checkpoint to
+    // decide whether it can keep its local records. A second compaction could remove tombstones for those
+    // records, and an outdated checkpoint would not show this.
     std::uint64_t checkpoints = 0;
   };
   std::map<PartitionId, Wait> waits_;

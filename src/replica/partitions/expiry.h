@@ -16,7 +16,8 @@ struct RaftGroupState;
 class Checkpointer;
 class Proposals;
 
-// Below this feature level, retention keeps a partition's last segment and records without timestamps.
+// The feature level from which retention may also delete a partition's active segment, and from which
+// segments without record timestamps expire by age.
 inline constexpr FeatureLevel kLevelOfQuietExpiry{2};
 
 class Expiry {

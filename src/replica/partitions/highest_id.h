@@ -1,6 +1,6 @@
-// Tracks the highest partition id ever created in a Raft group, for every Raft index since the last
-// checkpoint. Ids only increase. This prevents a leader with outdated metadata from recreating a deleted
-// partition.
+// Tracks the highest partition id ever created in a Raft group. A new partition must have a higher id, so a
+// leader with outdated metadata cannot recreate a deleted partition. The class can also return the value as
+// of any Raft index since the last checkpoint.
 //
 // Threading: one CPU core.
 #pragma once
@@ -23,8 +23,8 @@ class HighestId {
     return highest;
   }
 
-  // Records that the entry at `index` creates partition `id`. Returns false if this or a higher id was
-  // already used.
+  // Sets the highest id to `id`, the partition that the entry at `index` creates. Returns false and changes
+  // nothing if `id` is not above the current highest id.
   [[nodiscard]] bool raise(PartitionId id, Index index) {
     if (id <= now_) return false;
     now_ = id;
@@ -46,7 +46,7 @@ class HighestId {
   };
   PartitionId now_{0};
   PartitionId checkpointed_{0};
-  std::vector<Raised> raised_;  // increases since the last checkpoint
+  std::vector<Raised> raised_;  // one element for each successful raise() since the last checkpoint
 };
 
 }  // namespace esc::replica

@@ -39,8 +39,9 @@ class PartitionSet {
   [[nodiscard]] const std::vector<Partition*>& list() const { return list_; }
   [[nodiscard]] HighestId& highest_id() { return highest_id_; }
 
-  // Opens a partition with the segments in `state`, using blocking I/O. If `state` has none, existing files
-  // are later overwritten or removed with the partition.
+  // Opens a partition with the segments in `state`, using blocking I/O. If `state` lists no segments, the
+  // partition starts empty. Any files left in its directory are overwritten later, or are removed when the
+  // partition is deleted.
   [[nodiscard]] Result<Partition*> open(const PartitionIdentity& identity,
                                         const store::PartitionState& state);
   // Creates an empty partition without any file I/O.
@@ -48,13 +49,14 @@ class PartitionSet {
   // Deletes the partition. Its files are removed once a checkpoint covers index `at`.
   void remove(PartitionId id, Index at);
 
-  // These count file reads in flight. No partition is destroyed while the count is nonzero.
+  // Call pin() before a file read and unpin() after it. No partition is destroyed while any read is in
+  // flight.
   void pin() { ++pins_; }
   void unpin() { --pins_; }
   void destroy_deleted(Index checkpointed);
   // Returns true if a deleted partition is waiting for a checkpoint.
   [[nodiscard]] bool deletion_awaits_checkpoint(Index checkpointed) const;
-  // Removes the files of unknown partitions with blocking I/O.
+  // Removes the files of partitions that are not in this set. The call blocks.
   void remove_unclaimed_files();
 
  private:

@@ -1,6 +1,7 @@
 // Verifies all stored batches of a Raft group at a limited rate, to detect damage while other replicas still
-// have intact copies. It runs shortly after startup, because recovery reads only the indexes of older
-// segments, and then daily. It reports errors to RaftGroup::report_damage(). Used only in a cluster.
+// have intact copies. The first pass runs shortly after startup, because recovery reads only the indexes of
+// older segments and does not verify their batches. Later passes run daily. Errors are reported to
+// RaftGroup::report_damage(). A standalone node does not use this class.
 //
 // Threading: the Raft group's CPU core. Memory: one buffer during a pass.
 #pragma once

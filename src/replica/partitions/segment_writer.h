@@ -1,8 +1,9 @@
-// Writes committed batches from the frame ring to the segment files of their partitions.
+// Writes committed batches from the frame ring (the memory buffer that holds the newest Raft log entries) to
+// the segment files of their partitions.
 //
-// Segment writes delay WAL writes, so the writer issues few, large ones. Batches wait in their partition's
-// backlog for one second or until the ring needs the space. On a full disk, they stay in the ring and the
-// write is retried. Any other failure is fatal.
+// Writing to a segment can delay the WAL, so this class combines batches into a few large writes. Batches
+// wait in their partition's backlog for one second or until the ring needs the space. If the disk is full,
+// the batches stay in the ring and the write is retried. Any other failure is fatal.
 //
 // Threading: the Raft group's CPU core. Memory: all write operations are preallocated.
 #pragma once
@@ -37,7 +38,8 @@ class SegmentWriter {
   SegmentWriter(const SegmentWriter&) = delete;
   SegmentWriter& operator=(const SegmentWriter&) = delete;
 
-  // Adds the committed batch at `serial`, which must be the next one in its partition's tail cache.
+  // Adds a committed batch to `backlog`. `serial` is the batch's serial number in the ring. The batches of a
+  // partition must be added in order and without gaps.
   void add(SegmentBacklog& backlog, std::uint64_t serial, Nanos now);
   // Discards the backlog of a deleted partition. The ring may then reclaim the batches that are not being
   // written.

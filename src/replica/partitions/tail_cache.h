@@ -1,9 +1,10 @@
-// The tail cache serves each partition's newest batches from the frame ring, which covers most fetches. It
-// keeps one linked list of ring entries per partition.
+// The tail cache serves each partition's newest batches from memory, so most fetches need no disk read. The
+// batches stay in the frame ring, the buffer that holds the newest Raft log entries and identifies them by
+// serial number. The cache keeps one linked list of ring entries per partition.
 //
-// Adding a batch to a list advances the partition's next offset. The leader adds a batch at append, and
-// followers add it at commit. Reads stop at the high watermark. A list may also contain batches that are
-// already in the segment files.
+// Adding a batch to a list advances the partition's next offset. The leader adds a batch when it appends the
+// batch to the Raft log. A follower adds a batch only when the batch is committed. Reads stop at the high
+// watermark. A list may also contain batches that are already in the segment files.
 //
 // Threading: one CPU core. Memory: the links are stored in the ring's EntryRecords.
 #pragma once
@@ -41,7 +42,8 @@ class TailCache {
     }
     partition.tail() = {};
   }
-  // Empties all lists before a snapshot is installed, so that no read crosses the resulting gap.
+  // Empties all lists before a snapshot is installed. The snapshot's batches go directly to the segment
+  // files, so a list would otherwise have a gap between its old batches and those added afterward.
   void dissolve_all(const std::vector<Partition*>& partitions);
 
   // --- reading ------------------------------------------------------------------------------------
@@ -50,8 +52,8 @@ class TailCache {
   [[nodiscard]] bool has(const Partition& partition, Offset offset) const;
   // Returns the entry that contains `offset`, which must be cached.
   [[nodiscard]] const EntryRecord& entry_of(const Partition& partition, Offset offset) const;
-  // Copies whole committed batches, starting with the one that contains `offset`, while they fit `into` and
-  // begin before `until`.
+  // Copies whole committed batches to `into`, starting with the one that contains `offset`. Stops at the
+  // first batch that does not fit or that begins at or after `until`.
   [[nodiscard]] TailCacheRead read(const Partition& partition, Offset offset, ByteSpan into,
                                    Offset until = Offset(INT64_MAX)) const;
   // Returns the size of the committed batches from `offset` to `until`. Stops counting at `limit`.

@@ -50,8 +50,8 @@ class SnapshotFetch {
   [[nodiscard]] const Checkpoint& installed() const { return checkpoint_; }
   [[nodiscard]] std::uint64_t bytes_fetched() const { return bytes_fetched_; }
   [[nodiscard]] Nanos duration() const;
-  // Returns true while the files are ahead of the Raft log. Applying entries and regular checkpoints must
-  // then wait.
+  // Returns true while the segment files may contain fetched batches that the local Raft log does not cover
+  // yet. During that time, the replica must not apply entries or start a regular checkpoint.
   [[nodiscard]] bool holds_state() const {
     return phase_ == Phase::records || phase_ == Phase::ids || phase_ == Phase::checkpoint;
   }
@@ -96,7 +96,8 @@ class SnapshotFetch {
   std::vector<store::BatchRef> batches_;
   store::AppendOp append_;
   bool appending_ = false;
-  // The deduplication windows being fetched, and their incomplete files, which are processed from the back.
+  // `windows_` holds the deduplication state that is being fetched for each partition. `id_files_` lists the
+  // event id files that are still incomplete. The last file in the list is fetched first.
   std::map<PartitionId, std::unique_ptr<PartitionIds>> windows_;
   std::vector<IdFile> id_files_;
   std::uint32_t id_position_ = 0;

@@ -19,17 +19,17 @@ inline constexpr std::uint16_t kSnapshotIdsRequest = 5;
 inline constexpr std::uint16_t kSnapshotIds = 6;
 inline constexpr std::uint16_t kMemberStatus = 7;  // see membership.h
 inline constexpr std::uint16_t kLeadRequest = 8;   // no payload; the tag gives the reason
-// 9 is kPayloadPart (payload_parts.h).
+// Kind 9 is kPayloadPart, which payload_parts.h defines.
 inline constexpr std::uint16_t kMemberClock =
-    10;  // see timekeeper.h: the sender's wall clock, i64 milliseconds
+    10;  // the sender's wall clock and expiry clock, as i64 milliseconds (timekeeper.h)
 inline constexpr std::uint16_t kFirstKindAbove = 64;
 
-// The reasons for which a follower requests leadership.
+// The values of a kLeadRequest's tag. They give the reason why a follower requests leadership.
 inline constexpr std::uint64_t kDamagedHere = 0;   // the follower's data is damaged (repair.h)
 inline constexpr std::uint64_t kLeaderLeaves = 1;  // the leader is being decommissioned (admission.h)
 
-// Requests part of the leader's checkpoint file and state file, concatenated. Offset 0 selects the newest
-// checkpoint.
+// Requests part of the leader's checkpoint. `offset` is a byte position in the concatenation of the
+// checkpoint file and its state file. A request for offset 0 makes the leader load its newest checkpoint.
 struct SnapshotStateRequest {
   std::uint64_t offset = 0;
 };
@@ -40,8 +40,8 @@ struct SnapshotState {
   ByteView part;
 };
 
-// Requests whole batches starting at `offset`. A nonzero `position` requests the rest of that one batch from
-// this byte onward.
+// Requests whole batches starting at `offset`. A batch that is too large for one message is sent in parts. To
+// request its next part, set `position` to the number of bytes of that batch received so far.
 struct SnapshotRecordsRequest {
   PartitionId partition;
   Offset offset;
@@ -58,8 +58,9 @@ struct SnapshotRecords {
   std::uint32_t batch_bytes = 0;
 };
 
-// Requests the event ids (record deduplication keys) of one time slice of a deduplication window, starting at
-// entry `position`.
+// Requests event ids (record deduplication keys) of a partition. The partition's deduplication window is
+// divided into time slices. `generation` selects the slice, and `position` is the first entry to return from
+// it.
 struct SnapshotIdsRequest {
   PartitionId partition;
   std::uint64_t generation = 0;

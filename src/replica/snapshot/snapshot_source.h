@@ -34,8 +34,10 @@ class SnapshotSource {
   void on_records_request(NodeId from, std::uint64_t tag, ByteView payload);
   void on_ids_request(NodeId from, std::uint64_t tag, ByteView payload);
   [[nodiscard]] bool busy() const { return phase_ != Phase::idle; }
-  // Returns the index after which the WAL must be retained for current and recent fetchers, or the maximum
-  // index if there are none. Without those entries, a fetcher would restart and never catch up under load.
+  // Returns the lowest checkpoint index among the members that have recently requested snapshot data, or
+  // UINT64_MAX if there are none. The WAL must retain the entries after this index, because a member needs
+  // them once it has installed the snapshot. Otherwise, the member would need another snapshot and might
+  // never catch up under load.
   [[nodiscard]] Index holds() const;
   // Returns true if a request is in progress or arrived recently.
   [[nodiscard]] bool serving() const { return busy() || holds() != Index(UINT64_MAX); }

@@ -29,8 +29,8 @@ class Snapshots {
   // Returns the fetch in progress, or null.
   [[nodiscard]] SnapshotFetch* fetch() { return fetch_.get(); }
   [[nodiscard]] bool fetching() const { return fetch_ != nullptr; }
-  // Returns true while the files are ahead of the Raft log. Applying entries and regular checkpoints must
-  // then wait.
+  // Returns true while the segment files may contain fetched batches that the local Raft log does not cover
+  // yet. During that time, the replica must not apply entries or start a regular checkpoint.
   [[nodiscard]] bool holds_state() const;
   // Returns true if the fetch has no write in flight, so that the replica may shut down.
   [[nodiscard]] bool quiet() const;
@@ -42,8 +42,9 @@ class Snapshots {
   RaftGroupState& group_;
   SnapshotNeighbours neighbours_;
   std::unique_ptr<SnapshotFetch> fetch_;
-  // The reason (a static string) and source of the last failed fetch, and the delay before the next one. A
-  // repeated reason is logged only once and increases the delay.
+  // `failing_` is the reason (a static string) why the last fetch failed, and `failing_from_` is the node
+  // that served it. `pause_` is the delay before the next fetch. If a fetch fails again for the same reason,
+  // the delay grows and the failure is not logged again.
   std::string_view failing_;
   NodeId failing_from_{0};
   Nanos pause_ = 0;

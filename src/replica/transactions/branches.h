@@ -39,8 +39,9 @@ struct BranchEntry {
 
 struct Branch {
   txn::Writer writer;
-  std::uint64_t after = 0;  // only an `end` with a higher number ends this branch
-  Index begun;              // index of the Raft log entry that began the branch
+  // Only an `end` message whose sequence number is greater than this value can end the branch.
+  std::uint64_t after = 0;
+  Index begun;  // index of the Raft log entry that began the branch
   static void describe(auto& fields, auto& self) { fields(self.writer, self.after, self.begun); }
 };
 
@@ -58,12 +59,14 @@ class Branches {
   void notify_stable(Partition& partition, Offset before) const;
 
   [[nodiscard]] const std::map<std::int64_t, Branch>& open() const { return open_; }  // by producer
-  // Returns the number of each coordinator's last `end`.
+  // Returns the sequence number of the last `end` message from each coordinator, keyed by the coordinator's
+  // Raft group.
   [[nodiscard]] const std::map<RaftGroupId, std::uint64_t>& ends() const { return ends_; }
   // Returns the number of aborted transactions in all partitions.
   [[nodiscard]] std::size_t aborted() const { return aborted_; }
 
-  // Drops the aborted transactions that have no records in `saved`, the segments of the upcoming checkpoint.
+  // Stops tracking the aborted transactions whose records have been deleted or removed by compaction. `saved`
+  // is the partition state that the upcoming checkpoint will store.
   void forget_aborted(Partition& partition, const store::PartitionState& saved);
   void forget(const Partition& deleted) { aborted_ -= deleted.memory().transactions.aborted.size(); }
   // Appends the state to `out`. Writes nothing if the Raft group has never had a transaction.

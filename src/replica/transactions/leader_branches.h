@@ -20,8 +20,8 @@ namespace esc::replica {
 
 class LeaderBranches final : public Participant {
  public:
-  // Limits per Raft group on open transactions and their event ids (record deduplication keys), which every
-  // replica keeps in memory and in checkpoints.
+  // The maximum number of open transactions in a Raft group, and of event ids (record deduplication keys) in
+  // those transactions. The limits exist because every replica keeps both in memory and in checkpoints.
   static constexpr std::size_t kOpenMax = 100'000;
   static constexpr std::size_t kEventIdsMax = 2'000'000;
   // The number of tracked aborted transactions at which the Raft group rejects new branches. The limit
@@ -51,9 +51,11 @@ class LeaderBranches final : public Participant {
   [[nodiscard]] bool has_written(const txn::Writer& writer, PartitionId partition) const;
   // Returns true if `ids` more event ids fit within the limit. Counts a rejection otherwise.
   [[nodiscard]] bool admits_ids(const txn::Writer& writer, std::size_t ids);
-  // Records a batch that was appended after enter().
+  // Adds a batch's partition and event ids to the writer's branch. Call it after enter(), once the batch is
+  // appended.
   void wrote(const txn::Writer& writer, Partition& partition, std::span<const dedup::Id> ids);
-  // Queues a confirmation for the coordinator if the committed entry records one of its decisions.
+  // Handles a committed entry. If the entry holds a coordinator's decision to commit or abort, queues a
+  // confirmation for that coordinator.
   void committed(const BranchEntry& entry);
 
   void begin_leadership();
@@ -62,10 +64,14 @@ class LeaderBranches final : public Participant {
  private:
   // A branch that is open, or that is aborted and still needs abort markers.
   struct Live : Branch {
-    std::set<PartitionId> partitions{};  // partitions written; after an abort, those still without a marker
+    // The partitions to which the branch has written. After an abort, the set holds only those that still
+    // need an abort marker.
+    std::set<PartitionId> partitions{};
     std::size_t event_ids = 0;
-    bool joined = false;             // the coordinator has confirmed the branch
-    std::uint64_t joined_after = 0;  // value of requests_ when the coordinator confirmed the branch
+    bool joined = false;  // the coordinator has confirmed the branch
+    // The value of `requests_` when the coordinator confirmed the branch. Rejections of requests up to this
+    // number are outdated and are ignored.
+    std::uint64_t joined_after = 0;
     bool aborted = false;
     Nanos ask_at = 0;  // when to send the next `join` message or retry the abort markers
   };
