@@ -109,7 +109,9 @@ class Broker final : public replica::RaftGroupObserver {
   std::unique_ptr<Transactions> transactions_;
   std::unique_ptr<CatalogWaiters> catalog_waiters_;
   std::unique_ptr<LeaderHints> leader_hints_;
-  std::unique_ptr<Canaries> canaries_;  // must outlive `produce_queue_`, which may hold its calls
+  // Writes the health check records. It must outlive `produce_queue_`, because that queue may point to calls
+  // that `canaries_` owns.
+  std::unique_ptr<Canaries> canaries_;
   std::unique_ptr<ProduceQueue> produce_queue_;
   std::unique_ptr<EndedWaits> ended_waits_;
   std::unique_ptr<ProducerIds> producer_ids_;

@@ -34,8 +34,8 @@ class BufferPool {
   // Allocates `bytes`, rounded up to a power of two and aligned to kBlockBytesMin. Returns an empty span if
   // no such block is free.
   [[nodiscard]] ByteSpan allocate(std::size_t bytes);
-  // Allocates like allocate(), but falls back to the heap. Returns an empty span if the debt limit is
-  // reached.
+  // Allocates like allocate(), but falls back to the heap. Returns an empty span if the total usage would
+  // exceed twice the capacity.
   [[nodiscard]] ByteSpan borrow(std::size_t bytes);
   // Allocates memory for a record batch of any size. Returns an empty span if the pool is full or, for a
   // large batch, if the limit for large batches is reached.

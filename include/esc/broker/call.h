@@ -15,13 +15,16 @@ class Broker;
 class Gather;
 
 struct Call : ListNode<Call> {
-  // Runs on the target core. It must lead to Router::reply(), immediately or later.
+  // Runs on the target core. The target must eventually pass the call to Router::reply(), either inside this
+  // function or later.
   void (*run)(Call&, Broker& target) = nullptr;
   // Runs on the origin core after the reply.
   void (*done)(Call&, Broker& origin) = nullptr;
   CoreId origin;
   CoreId target;
-  Gather* gather = nullptr;  // the Gather on the origin core that waits for this call, if any
+  // The object on the origin core that counts the replies to a set of calls (see scatter.h), or null if this
+  // call is not part of such a set.
+  Gather* gather = nullptr;
 };
 
 // Work that is too slow for an event loop. It runs on a background thread (the side thread) and may access
@@ -30,8 +33,8 @@ struct SideCall {
   void (*run)(SideCall&) = nullptr;
   // Runs on the sending core after `run` has returned.
   void (*done)(SideCall&, Broker& origin) = nullptr;
-  // True if an unauthenticated client can trigger this work. Such work runs on the TLS handshake thread, if
-  // there is one, so that it cannot delay records.
+  // True if an unauthenticated client can trigger this work. If the node has a TLS handshake thread, such
+  // work runs there, so that it cannot delay the processing of records on the side thread.
   bool unauthenticated = false;
 };
 

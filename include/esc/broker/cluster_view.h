@@ -56,7 +56,8 @@ struct NodeView {
 
 class ClusterView {
  public:
-  // The client address of `self` always comes from `nodes`, even if the catalog has a different one.
+  // `nodes` is the initial node list, which the catalog's list replaces later. This node (`self`) keeps the
+  // client address given in `nodes`, even if the catalog has a different one.
   ClusterView(const TopicSettings& defaults, std::uint32_t groups, std::vector<replica::NodeRecord> nodes,
               NodeId self)
       : defaults_(defaults), groups_(groups), in_sync_(groups) {
@@ -70,7 +71,7 @@ class ClusterView {
     if (change.nodes) take_nodes();
     if (change.leader_preferences) order_leaders();
     remember_changes(change, index);
-    // A change of a user leaves the user's ACLs as they are.
+    // Changing a user does not change its ACLs, so they need not be indexed again.
     if (!change.users) changed_principals_.merge(change.principals);
     if (change.quotas) ++quotas_version_;
     if (change.topic.empty())
@@ -114,7 +115,8 @@ class ClusterView {
     return &topic->topic->partitions[static_cast<std::size_t>(index)];
   }
   [[nodiscard]] const std::map<std::string, TopicView, std::less<>>& topics() const { return views_; }
-  // Returns a counter of topic changes. Lookup results remain valid while it is unchanged.
+  // Returns a counter of topic changes. Pointers returned by find() and partition() remain valid as long as
+  // the counter is unchanged.
   [[nodiscard]] std::uint64_t topics_version() const { return topics_version_; }
   // Returns the counts, which are cached until a topic changes.
   [[nodiscard]] const TopicCount& count_topics();
@@ -128,8 +130,9 @@ class ClusterView {
     return true;
   }
 
-  // Returns an authorizer that is up to date only for this client's principals. ACLs are indexed on demand
-  // for each principal, so that a core never stalls to index all of them.
+  // Returns an authorizer that has the current ACLs of this client's principals. Do not use it for another
+  // client, whose ACLs may be stale in it. A principal's ACLs are indexed only when needed, because indexing
+  // all ACLs at once could stall the core.
   [[nodiscard]] const auth::Authorizer& authorizer_for(const auth::Principals& client);
   // Implements InjectedBug::old_acls_stay by ignoring ACL changes of principals that are already indexed.
   void keep_old_acls() {
@@ -138,7 +141,8 @@ class ClusterView {
   // Returns the Raft index of the last change to users, ACLs or authorization settings. Authorization
   // decisions made before that change may be stale.
   [[nodiscard]] Index authorization_changed_at() const { return authorization_changed_at_; }
-  // Returns the Raft index of the last such change that may affect this principal.
+  // Returns the Raft index of the last change to users, ACLs or authorization settings that may affect this
+  // principal. If `has_groups` is true, a change for any user group counts too.
   [[nodiscard]] Index authorization_changed_at(std::string_view principal, bool has_groups) const {
     const Index shared = has_groups ? std::max(all_changed_at_, groups_changed_at_) : all_changed_at_;
     const auto found = changed_at_.find(principal);
@@ -148,8 +152,8 @@ class ClusterView {
   // Returns a counter of quota changes.
   [[nodiscard]] std::uint64_t quotas_version() const { return quotas_version_; }
 
-  // Returns true if the view has caught up with the cluster, so that a topic missing from it does not exist.
-  // See src/broker/admin/catalog_age.h.
+  // Returns true if the view has caught up with the cluster. Only then may a caller conclude that a topic
+  // does not exist because the view lacks it. See src/broker/admin/catalog_age.h.
   [[nodiscard]] bool current() const { return current_; }
   void set_current(bool current) { current_ = current; }
 
@@ -199,7 +203,8 @@ class ClusterView {
 
   [[nodiscard]] const RaftGroupView& group(RaftGroupId id) const { return groups_[id.value()]; }
   void set_group(RaftGroupId id, const RaftGroupView& view) { groups_[id.value()] = view; }
-  // Returns the in-sync replicas, sorted by id. The list is empty unless this node leads the Raft group.
+  // Returns the in-sync replicas that the Raft group's leader last reported, sorted by id. The list is empty
+  // if there is no leader or its report has not arrived yet.
   [[nodiscard]] const std::vector<NodeId>& in_sync(RaftGroupId id) const { return in_sync_[id.value()]; }
   void set_in_sync(RaftGroupId id, const std::vector<NodeId>& nodes) { in_sync_[id.value()] = nodes; }
   [[nodiscard]] std::uint32_t group_count() const { return static_cast<std::uint32_t>(groups_.size()); }

@@ -33,8 +33,9 @@ class CoreContext {
   // Returns the rate limiter for server log messages that clients can trigger.
   [[nodiscard]] obs::LogLimiter& client_limiter() { return client_limiter_; }
   [[nodiscard]] Denials& denials() { return denials_; }
-  // Returns the missing permissions that would only remove items from a response. They are recorded when
-  // kafka.authorization is "observe". One listing can add thousands, so they are kept apart from denials().
+  // Returns the table of resources that listings such as Metadata would hide from a client if ACLs were
+  // enforced. The table is filled when kafka.authorization is "observe". It is separate from denials(),
+  // because one listing can add thousands of entries, which would evict the denials.
   [[nodiscard]] Denials& omissions() { return omissions_; }
   [[nodiscard]] BrokerMetrics& metrics() { return metrics_; }
   [[nodiscard]] Limits& limits() { return limits_; }
@@ -67,8 +68,9 @@ class CoreContext {
 
   // Returns true if this node needs up-to-date users and ACLs to serve clients.
   [[nodiscard]] bool is_secured() const;
-  // Returns true if this core may rely on its copy of the users and ACLs. That requires a valid lease
-  // (src/broker/admin/authorization_lease.h), unless is_secured() is false.
+  // Returns true if this core may rely on its copy of the users and ACLs. If is_secured() is true, the node
+  // needs an unexpired lease for this. A lease is a time-limited confirmation that the copy is up to date
+  // (src/broker/admin/authorization_lease.h).
   [[nodiscard]] bool knows_authorization() const {
     return !is_secured() || env_.clock.since_boot() < authorization_known_until_;
   }

@@ -38,9 +38,10 @@ struct Denial {
   std::string host;
   auth::Operation operation{};
   auth::ResourceType type{};
-  std::string name;        // the resource name, truncated to the longest that an ACL can have
-  bool rejected = false;   // false if the operation was allowed because of observe mode
-  bool list_only = false;  // the request would succeed, but its response would omit something
+  std::string name;       // The resource name, truncated to the maximum length of a name in an ACL.
+  bool rejected = false;  // false if the operation was allowed because of observe mode
+  // True if the missing permission does not fail the request, but only hides the resource from a listing.
+  bool list_only = false;
   std::uint64_t times = 0;
   WallMs last = 0;
 };
@@ -82,7 +83,8 @@ class Denials {
     bool logged = false;
     Nanos logged_at = 0;
   };
-  // The two views, host and resource name, point into the entry.
+  // The fields are the operation, resource type, Denial::rejected, host and resource name. The two string
+  // views point into the Entry.
   using Key = std::tuple<auth::Operation, auth::ResourceType, bool, std::string_view, std::string_view>;
   struct Principal {
     std::list<Entry> waiting;  // not yet logged, the oldest first
@@ -93,7 +95,8 @@ class Denials {
 
   [[nodiscard]] static Key key_of(const Denial& denial);
   void drop_one(Principals::iterator grown);
-  // Takes one token from the rate limiter. Returns false if fewer than `reserve` tokens would remain.
+  // Returns true if the rate limit allows one more log line, and counts that line. The limit on the sustained
+  // rate must also leave room for `reserve` further lines.
   [[nodiscard]] bool take_line(Nanos now, std::size_t reserve);
   void write(Entry& entry, Nanos now);
 
@@ -107,7 +110,8 @@ class Denials {
   std::string last_logged_principal_;  // the principal whose waiting entry was logged last
   std::uint64_t dropped_ = 0;
   obs::LogLimiter drop_limiter_{.burst = 1, .interval = 60 * kSecond};
-  // The times at which the two token buckets of the rate limit are full again.
+  // Two token buckets limit the log lines, one for the sustained rate and one for the peak rate. Each bucket
+  // is represented by the time at which it will be full again.
   Nanos sustained_full_at_ = 0;
   Nanos peak_full_at_ = 0;
 };

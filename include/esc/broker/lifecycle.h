@@ -10,7 +10,7 @@
 
 namespace esc::broker {
 
-// Sets the advertised port on every core, unless one is configured.
+// Sets `port` as the advertised port on every core, unless the configuration specifies an advertised port.
 void announce_port(Broker& broker, std::uint16_t port);
 
 // Returns true when all requests have completed after Broker::begin_shutdown(), and clients can find the new
@@ -33,9 +33,9 @@ struct OtherRaftGroups {
 // Returns the cluster's Raft group count, or nullopt if this node has nothing to change. Call it on the core
 // of Raft group 0 before each Broker::do_work().
 [[nodiscard]] std::optional<OtherRaftGroups> other_groups(Broker& broker);
-// Returns true when the node may open its listeners. All cores must have the catalog. A cluster member also
-// waits until every Raft group has a leader, but with a timeout, so that a node without a quorum still
-// responds to Metadata.
+// Returns true when the node may open its listeners. All cores must have received the catalog. A cluster
+// member also waits until its catalog is current and every Raft group has a leader. That wait has a timeout,
+// so that a node without a quorum eventually opens its listeners and responds to Metadata.
 [[nodiscard]] bool controller_ready(Broker& broker, Nanos now);
 // Returns true if the node can serve or redirect clients, which requires a current catalog and at least one
 // Raft group with a known leader.

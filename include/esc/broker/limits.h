@@ -1,6 +1,7 @@
-// Tracks the limits that can cause client requests to be rejected on one core. A periodic survey measures the
-// usage of each limit and finds its largest contributor. A limit is "near" from kNearPercent of its maximum.
-// The results feed the metrics, the server log and the NodeStatus API.
+// Tracks the limits that can cause client requests to be rejected on one core. A periodic survey
+// (LimitSurvey) measures how much of each limit is used, and finds the resource, such as a topic, that uses
+// the most. A limit is called "near" when its usage is at least kNearPercent percent of the maximum. The
+// results appear in the metrics, the server log and the NodeStatus API.
 //
 // Threading: one core.
 #pragma once
@@ -45,8 +46,11 @@ struct LimitUse {
   std::string_view name;  // the label in the metrics
   std::uint64_t used = 0;
   std::uint64_t maximum = 0;  // 0 if the limit does not apply to this core
-  std::string largest{};      // the largest contributor, such as "topic orders"; empty unless near
-  std::string rejected{};     // the subject of the last rejection; empty if there was none for five minutes
+  // The resource that uses the most, such as "topic orders". It is set only if the limit is near.
+  std::string largest{};
+  // The resource for which a request was last rejected. It is empty if no request was rejected in the last
+  // five minutes.
+  std::string rejected{};
 };
 
 class Limits {
@@ -55,15 +59,17 @@ class Limits {
 
   Limits(obs::LogSource log, obs::Scope& scope);
 
-  // Adds a measurement to the current survey. If a limit applies to each Raft group, the highest usage is
-  // kept. `largest` is called only if the limit is near, so it may be slow.
+  // Adds a measurement to the current survey. If a limit is measured once per Raft group, the highest usage
+  // is kept. The callback `largest` returns the name of the resource that uses the most. A slow callback is
+  // acceptable, because it runs only if the limit is near.
   void measure(Limit limit, std::uint64_t used, std::uint64_t maximum,
                const std::function<std::string()>& largest = {});
   // Counts and logs rejected requests. `subject` names the resource, such as "topic orders".
   void reject(Limit limit, std::string subject, std::uint64_t count = 1);
   // Ends the survey and updates the metrics. Logs each near limit at most once in ten minutes.
   void publish(Nanos now);
-  // Returns the limits that were near in the last survey or have recently rejected a request.
+  // Returns the limits that were near in the last survey, and those that recently caused a request to be
+  // rejected.
   [[nodiscard]] std::vector<LimitUse> near() const;
 
  private:

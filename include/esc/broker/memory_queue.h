@@ -1,8 +1,9 @@
 // The queue of connections or requests that wait for memory from one BufferPool.
 //
-// Only a timeout can distinguish a dead client from a slow one, so many dead clients would block a FIFO queue
-// for a long time. A waiter that has waited too long is therefore marked "late". Late waiters have a separate
-// queue and a limited part of the pool, so they delay each other but not new clients.
+// A dead client that is given memory holds it until a timeout, because the node cannot distinguish it from a
+// slow client. In a plain FIFO queue, these timeouts would add up and delay all later clients. A waiter that
+// has waited too long is therefore marked "late". Late waiters have a separate queue and may use only part of
+// the pool, so they delay each other but not new clients.
 //
 // Threading: one core.
 #pragma once
@@ -21,8 +22,9 @@ struct MemoryWaiter : ListNode<MemoryWaiter> {
   void (*retry)(MemoryWaiter&) = nullptr;  // called when memory may be available
   void* context = nullptr;
   Nanos since = 0;
-  bool behind = false;         // has waited too long, or its client does not read responses
-  std::size_t late_bytes = 0;  // bytes that it allocated while late and still holds
+  bool behind = false;  // True if the waiter has waited too long, or if its client is not reading responses.
+  // The number of bytes that the waiter allocated while it was late and that it still holds.
+  std::size_t late_bytes = 0;
   [[nodiscard]] bool is_late() const { return behind || late_bytes > 0; }
 };
 
@@ -31,14 +33,15 @@ class MemoryQueue {
   // A waiter becomes late after `time_limit`.
   MemoryQueue(BufferPool& pool, Nanos time_limit) : pool_(pool), time_limit_(time_limit) {}
 
-  // Allocates memory, but leaves reserves for small blocks and for allocations that cannot wait. If the
-  // result is empty, the caller should join().
+  // Allocates `bytes` from the pool without using up its two reserves. One reserve is for allocations that
+  // cannot wait and bypass this queue. The other is available only for small blocks. If the result is empty,
+  // the caller should call join().
   [[nodiscard]] ByteSpan allocate(MemoryWaiter& waiter, std::size_t bytes);
   // Enqueues the waiter. Its `retry` is called when it is at the front. A waiter that joins again from within
   // `retry` keeps its position.
   void join(MemoryWaiter& waiter, Nanos now);
-  // Stops counting the waiter's memory as late. Call it when the memory is freed or the client has completed
-  // the transfer.
+  // Stops charging the waiter's memory to the part of the pool that late waiters may use. Call it when the
+  // memory is freed or the client has completed the transfer.
   void settle(MemoryWaiter& waiter) {
     late_bytes_ -= waiter.late_bytes;
     waiter.late_bytes = 0;

@@ -31,25 +31,26 @@ class TokenValidator;
 // in production.
 enum class InjectedBug : std::uint8_t {
   none,
-  produce_without_commit,        // acknowledges records before they are committed
-  groups_not_saved,              // omits consumer groups from checkpoints
-  nodes_changed_early,           // acknowledges a membership change before it is committed
-  deleted_partitions_stay,       // keeps the partitions of a deleted topic
-  level_raised_early,            // raises the feature level without checking node support
-  fetch_parts_overlap,           // overlaps the records of two partitions in a Fetch buffer
-  own_clock_decides,             // checks timestamps against the local clock alone
-  last_change_forgotten,         // a deposed controller assumes that its last change failed
-  lease_from_response,           // starts the authorization lease at the response, not at the request
-  revoked_early,                 // acknowledges a revocation before it takes effect on all nodes
-  old_acls_stay,                 // keeps using a principal's ACLs after they change
-  parked_fetch_unchecked,        // does not authorize a Fetch again after it has waited
-  allow_before_deny,             // gives ALLOW precedence over DENY
-  half_a_change,                 // loses some of the ACLs that one request creates
-  nonce_by_suffix,               // accepts a SCRAM nonce if only its suffix matches
-  join_not_awaited,              // acknowledges a transactional batch before the coordinator knows of it
-  stable_is_high_watermark,      // serves open transactions to read_committed consumers
-  deposed_coordinator_responds,  // briefly mistakes the next coordinator's entries for its own
-  staged_offsets_stable          // returns a committed offset that an open transaction may change
+  produce_without_commit,    // acknowledges records before they are committed
+  groups_not_saved,          // omits consumer groups from checkpoints
+  nodes_changed_early,       // acknowledges a membership change before it is committed
+  deleted_partitions_stay,   // keeps the partitions of a deleted topic
+  level_raised_early,        // raises the feature level without checking node support
+  fetch_parts_overlap,       // overlaps the records of two partitions in a Fetch buffer
+  own_clock_decides,         // checks timestamps against the local clock alone
+  last_change_forgotten,     // a deposed controller assumes that its last change failed
+  lease_from_response,       // starts the authorization lease at the response, not at the request
+  revoked_early,             // acknowledges a revocation before it takes effect on all nodes
+  old_acls_stay,             // keeps using a principal's ACLs after they change
+  parked_fetch_unchecked,    // does not authorize a Fetch again after it has waited
+  allow_before_deny,         // gives ALLOW precedence over DENY
+  half_a_change,             // loses some of the ACLs that one request creates
+  nonce_by_suffix,           // accepts a SCRAM nonce if only its suffix matches
+  join_not_awaited,          // acknowledges a transactional batch before the coordinator knows of it
+  stable_is_high_watermark,  // serves open transactions to read_committed consumers
+  // A coordinator that has just lost leadership mistakes the new leader's Raft entries for its own.
+  deposed_coordinator_responds,
+  staged_offsets_stable  // returns a committed offset that an open transaction may change
 };
 
 // One key of the configuration file with its value and its default (`unless_set`), for DescribeConfigs.
@@ -74,12 +75,17 @@ struct AdditionalListener {
 
 // The security policy of a listener.
 struct ListenerRules {
-  bool requires_authentication = false;  // serves only handshake requests before authentication
-  bool is_private = false;               // TLS or local only, so cleartext passwords and tokens are safe
-  bool takes_certificates = false;       // a client certificate authenticates the client (mTLS)
-  bool of_administrators = false;        // all clients are administrators (the admin socket)
-  bool accepts_plaintext_nodes = false;  // only for kafka.listen without TLS (auth::NodeExtensions)
-  auth::MechanismSet mechanisms{};       // the enabled SASL mechanisms
+  // True if the listener serves only handshake requests until the client has authenticated.
+  bool requires_authentication = false;
+  // True if the listener uses TLS or accepts only local connections. Clients can then safely send passwords
+  // and tokens.
+  bool is_private = false;
+  bool takes_certificates = false;  // a client certificate authenticates the client (mTLS)
+  bool of_administrators = false;   // all clients are administrators (the admin socket)
+  // True if a node may authenticate here with a SCRAM message that is marked as sent without TLS (see
+  // auth::NodeExtensions). This is set only for kafka.listen, and only if that listener has no TLS.
+  bool accepts_plaintext_nodes = false;
+  auth::MechanismSet mechanisms{};  // the enabled SASL mechanisms
 };
 
 // Defines how a listener derives the principal from a client certificate.
@@ -126,16 +132,18 @@ struct BrokerOptions {
   std::uint32_t connection_bytes_max = 8 * 1024 * 1024;
   Nanos connection_idle = 600 * kSecond;  // idle connection timeout; disabled if negative
   std::uint64_t fetch_session_bytes = 16 * kMiB;
-  std::uint64_t connections_max = 0;     // per core, enforced by the event loop; 0 if unknown
+  // The maximum number of connections per core, or 0 if it is unknown. The event loop enforces this limit.
+  std::uint64_t connections_max = 0;
   obs::HttpUsage* http_usage = nullptr;  // null if this core does not report the HTTP limits
   std::uint32_t topics_max = 10'000;
   std::uint32_t partitions_max = 100'000;
   std::uint64_t request_pool_bytes = 16 * kMiB;
   std::uint64_t response_pool_bytes = 16 * kMiB;
   std::uint32_t receive_buffers = 64;
-  // A connection that holds memory is closed after this time without progress, if others wait for memory.
+  // While other clients wait for memory, a connection that holds memory is closed if it makes no progress for
+  // this long.
   Nanos stall_timeout = 2 * kSecond;
-  // How long a client request may wait for a Raft group to elect a leader. This exceeds a normal election.
+  // How long a client request may wait for a Raft group to elect a leader. A normal election takes less time.
   Nanos leader_timeout = 500 * kMillisecond;
   coord::Options groups_options;  // consumer group options
   txn::Options transactions;

@@ -40,8 +40,9 @@ struct Request : ListNode<Request> {
   ResponseBuffer answer;
   FixedVector<ByteSpan, kDataBuffersMax>
       data;  // Buffers from the response pool that hold fetched records. The response points into them.
-  LeaderHint* pending_leader_hints = nullptr;  // current leaders to redirect the client to (leader_hints.h)
-  MemoryWaiter memory_waiter;                  // the queue entry while the request waits for `data` buffers
+  // The list of partitions for which the response must name the current leader (see leader_hints.h).
+  LeaderHint* pending_leader_hints = nullptr;
+  MemoryWaiter memory_waiter;  // the queue entry while the request waits for `data` buffers
   void (*when_memory)(Broker&, Request&) = nullptr;  // retries the allocation of those buffers
   // If set, this is called when the request becomes the oldest pending request of its connection.
   void (*when_first)(Broker&, Request&) = nullptr;
@@ -50,7 +51,8 @@ struct Request : ListNode<Request> {
   bool respond = true;         // false if no response is sent, as for acks=0
   bool close_after = false;    // close the connection after this request
   bool reset_after = false;    // close with a TCP reset, so the client stops waiting for a response
-  // Set if node `for_node` forwarded the request (see catalog_waiters.h). Sends the response to that node.
+  // A callback that sends the response to the node `for_node`. It is set only if that node forwarded the
+  // request (see catalog_waiters.h).
   void (*pass_back)(Broker&, Request&) = nullptr;
   NodeId for_node;
   std::uint64_t for_tag = 0;

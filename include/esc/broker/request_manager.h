@@ -22,9 +22,9 @@ namespace esc::broker {
 
 class RequestManager {
  public:
-  // If the last event loop iteration began this long ago, the process may have been paused and may have lost
-  // leadership meanwhile. dispatch() then queues new requests, so that the Raft groups can detect a leader
-  // change first. The value is shorter than an election.
+  // If the last event loop iteration began at least this long ago, the process may have been paused and may
+  // have lost leadership meanwhile. dispatch() then queues new requests, so that the Raft groups can detect a
+  // leader change first. An election takes longer than this, so a shorter pause cannot hide one.
   static constexpr Nanos kPause = 50 * kMillisecond;
 
   // The function that selects and runs the handler of a request.
@@ -55,8 +55,9 @@ class RequestManager {
   void protocol_error(Request& request, std::string_view what);
   // Marks the request as finished. Its response, if any, must be in request.answer.
   void complete(Request& request);
-  // Copies a request that may wait for a long time out of its receive buffer. Call it before decode(). If
-  // there is no memory, it calls protocol_error() and returns false.
+  // Copies the request's bytes out of the receive buffer, so that the buffer can be reused. A handler whose
+  // request may wait for a long time calls this function before decode(). If there is no memory, the function
+  // calls protocol_error() and returns false.
   [[nodiscard]] bool detach_frame(Request& request);
   // Frees the received bytes of the request early. No views into them may remain.
   void release_frame(Request& request);
@@ -83,8 +84,8 @@ class RequestManager {
   [[nodiscard]] bool may_begin() const { return beginning_.empty() && !is_in_debt(); }
   // Returns true if a request or connection is waiting for memory, or if all receive buffers are in use.
   [[nodiscard]] bool is_under_pressure() const;
-  // Returns true if waiting Fetch requests should complete early to free memory. Each holds little, but there
-  // can be thousands.
+  // Returns true if waiting Fetch requests should complete early to free memory. One such request holds
+  // little memory, but thousands may be waiting.
   [[nodiscard]] bool wants_fetches_to_end() const {
     return !beginning_.empty() || (!request_memory_queue_.empty() && is_short_of_memory());
   }
@@ -92,8 +93,9 @@ class RequestManager {
   // --- receive buffers, which return to the kernel when no request references them -------------------
   void retain_loan(io::ReceiveLoan loan);
   void release_loan(io::ReceiveLoan loan);
-  // Returns true if requests hold more than half of the receive buffers. The rest is reserved for incoming
-  // data, because requests may wait for a long time.
+  // Returns true if requests hold more than half of the receive buffers. Further requests should then not
+  // keep one. A request may hold its buffer for a long time, and the kernel needs free buffers for incoming
+  // data.
   [[nodiscard]] bool has_lent_enough() const { return loans_ > context_.options().receive_buffers / 2; }
 
   // --- event loop ------------------------------------------------------------------------------------

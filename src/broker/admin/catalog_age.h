@@ -17,7 +17,8 @@ namespace esc::broker {
 
 class CatalogAge {
  public:
-  // After this time without a leader, the node must catch up again. It exceeds a normal election.
+  // If no leader was known for at least this long, the node must catch up again when a leader appears. A
+  // normal election takes less time than this.
   static constexpr Nanos kAwayAfter = kSecond;
 
   struct Look {
@@ -52,7 +53,8 @@ class CatalogAge {
   bool current_ = false;
   bool away_ = false;  // no leader was known for at least kAwayAfter
   Nanos lost_at_ = 0;
-  std::optional<Index> wanted_;  // the index that all cores must apply to be current
+  // The catalog counts as current once all local cores have applied it up to this Raft index.
+  std::optional<Index> wanted_;
 };
 
 }  // namespace esc::broker

@@ -14,10 +14,11 @@ namespace esc::broker {
 
 class CatalogProgress {
  public:
-  // The leader waits this long for a node, and then ignores the node until its next report.
+  // How long the leader waits for a node to apply a change. After a timeout, the leader does not wait for
+  // that node again until the node has sent another progress report.
   static constexpr Nanos kTimeout = 200 * kMillisecond;
 
-  // Records that the node has applied the catalog up to the index `known`.
+  // Stores a node's report that it has applied the catalog up to the Raft index `known`.
   void hear(NodeId node, Index known) {
     Node& speaker = find(node);
     speaker.known = known;

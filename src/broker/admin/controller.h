@@ -33,18 +33,22 @@ class Controller {
   explicit Controller(CoreContext& context);
   ~Controller();
 
-  // Applies a committed or replayed command. Returns false for an unknown command from a later release.
+  // Applies a catalog command that was just committed or is replayed from the WAL. Returns false if the
+  // command is unknown because a later release wrote it.
   [[nodiscard]] bool on_metadata(Index index, ByteView command);
   void save(std::vector<std::byte>& out) const { master_.save(out); }
-  // Saves the catalog as one checkpoint record if it has changed since the last call or `everything` is set.
+  // Writes the whole catalog to the checkpoint `out` as one entry. If `everything` is false, the write is
+  // skipped when the catalog has not changed since the previous call.
   void save(StateRecords& out, bool everything);
   [[nodiscard]] Status load(ByteView state);
-  // Sends the whole catalog to all cores, which must be running. ready() becomes true when they have it.
+  // Sends the whole catalog to all cores. Call it only after all cores have started. ready() returns true
+  // once every core has received the catalog.
   void start();
   [[nodiscard]] bool live() const { return live_; }
   [[nodiscard]] bool ready() const { return ready_; }
   [[nodiscard]] Nanos started_at() const { return started_at_; }
-  // See OtherRaftGroups in lifecycle.h.
+  // Returns the cluster's number of Raft groups if this node must change its own number to match, and nullopt
+  // otherwise. See OtherRaftGroups in lifecycle.h.
   [[nodiscard]] std::optional<OtherRaftGroups> other_groups() const;
   [[nodiscard]] AdminQueue& queue() { return queue_; }
   [[nodiscard]] NodeAdmin& node_admin() { return node_admin_; }
@@ -64,7 +68,7 @@ class Controller {
   void broadcast_done(Broadcast& sent);
   void watch_nodes(Nanos now);
   void watch_age(Nanos now);
-  // Reports `finished_` to the leader of Raft group 0.
+  // Reports to the leader of Raft group 0 how far all local cores have applied the catalog (`finished_`).
   void notify_leader();
   // Warns if the configuration file and the catalog list different nodes.
   void compare_nodes();
@@ -74,7 +78,8 @@ class Controller {
   CoreContext& context_;
   // The committed catalog.
   replica::Catalog master_;
-  Index saved_{0};  // the catalog index of the last state record
+  // The Raft index up to which the catalog was applied when it was last written to a checkpoint.
+  Index saved_{0};
   NodeWatch watch_;
   CatalogAge age_;
   bool has_caught_up_ = false;  // the catalog has been current at least once since startup

@@ -31,7 +31,8 @@ inline constexpr FeatureLevel kLevelWithNames{2};
 
 class NodeAddresses {
  public:
-  // `own` is this node's record from the configuration file. It is not reported if it has no peer port.
+  // `own` holds this node's addresses from the configuration file. If `own` has no peer port, the node sends
+  // no reports.
   explicit NodeAddresses(replica::NodeRecord own) : own_(std::move(own)) {}
 
   // --- at every node ---
@@ -51,8 +52,8 @@ class NodeAddresses {
     NodeId node;
     std::string why;
   };
-  // Writes the reported addresses into `nodes` and returns the rejected changes. `here` returns true for a
-  // node that is running and connected.
+  // Writes the reported addresses into `nodes` and returns the rejected changes. The callback `here` must
+  // return true if the given node is running and connected. Only the reports of such nodes are applied.
   [[nodiscard]] std::vector<Rejected> settle(replica::NodeList& nodes, FeatureLevel level,
                                              const std::function<bool(NodeId)>& here) const;
 

@@ -31,7 +31,8 @@ struct NodeChangeRequest : Call, ListNode<NodeChangeRequest> {
 
 class NodeAdmin {
  public:
-  // `upgrade` is used to delay address changes until a new cluster has its feature level.
+  // `upgrade` shows whether a new cluster has yet to set its initial feature level. Address changes wait
+  // until that level is set.
   NodeAdmin(CoreContext& context, const Upgrade& upgrade);
 
   void enqueue(NodeChangeRequest& admin_request) { admin_requests_.push_back(admin_request); }
@@ -68,7 +69,8 @@ class NodeAdmin {
   CoreContext& context_;
   const Upgrade& upgrade_;
   IntrusiveList<NodeChangeRequest> admin_requests_;
-  Index pending_;  // the latest proposal, which must be applied before the next one
+  // The Raft index of the latest proposed node list. No further list is proposed until this one is applied.
+  Index pending_;
   Term term_;
   bool checking_ = false;
   NodeId nobody_counts_;  // a leaving node that all Raft groups have removed; 0 if none

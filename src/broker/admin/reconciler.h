@@ -27,8 +27,8 @@ class Reconciler {
  public:
   explicit Reconciler(CoreContext& context) : context_(context) {}
 
-  // Records a change of the whole view or, in the second overload, of one topic. Each call increments
-  // version().
+  // Notifies the reconciler that the cluster view has changed. Without an argument, any topic may have
+  // changed. With an argument, only the topic in `change` has. Each call increments version().
   void cluster_changed() { whole_ = ++version_; }
   void cluster_changed(ClusterChange change) { changes_.push_back({++version_, std::move(change)}); }
   [[nodiscard]] std::uint64_t version() const { return version_; }
@@ -43,13 +43,16 @@ class Reconciler {
     replica::PartitionIdentity identity;  // a deletion uses only the id
   };
   struct RaftGroupState {
-    Term term;                  // the term in which this node leads; 0 if it is not the leader
-    std::uint64_t done = 0;     // the latest version that is fully committed
-    std::uint64_t planned = 0;  // the version that `work` leads to; 0 if there is no plan
+    Term term;               // the term in which this node leads; 0 if it is not the leader
+    std::uint64_t done = 0;  // the latest version that is fully committed
+    // The version() that the Raft group will match once all of `work` is committed, or 0 if no work is
+    // planned.
+    std::uint64_t planned = 0;
     std::vector<Work> work;
     std::size_t cursor = 0;
-    Index last;          // the index of the latest proposal
-    bool ahead = false;  // the Raft group has had partitions that are newer than the view
+    Index last;  // the index of the latest proposal
+    // True if the Raft group has, or once had, a partition whose id the cluster view has not yet allocated.
+    bool ahead = false;
   };
   [[nodiscard]] static std::expected<Index, Errc> propose(replica::RaftGroup& group, const Work& work);
   void plan(replica::RaftGroup& group, RaftGroupState& state) const;

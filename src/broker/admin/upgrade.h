@@ -44,11 +44,12 @@ class Upgrade {
   // Sends the new feature level of Raft group 0 to every core.
   void on_level(FeatureLevel level);
   // Returns true if a new cluster is about to set its initial feature level. Decisions that depend on the
-  // feature level must wait. Returns false once any metadata change is committed, because the leader sets the
-  // feature level first.
+  // feature level must wait in that case. The leader sets the initial level before it proposes any metadata
+  // change, so the result is always false once a metadata change has been committed.
   [[nodiscard]] bool initial_level_pending() const;
   void enqueue(FeatureLevelRequest& admin_request) { admin_requests_.push_back(admin_request); }
-  // Handles kServiceLevels, in which a peer reports the feature levels of the nodes that it cannot reach.
+  // Handles the peer message kServiceLevels. The message lists the nodes that the sender cannot reach, each
+  // with the highest feature level that it was last known to support.
   void on_heard(ByteView payload);
 
  private:
@@ -60,7 +61,8 @@ class Upgrade {
   [[nodiscard]] bool apply_change(FeatureLevelRequest& admin_request);
   // Returns the highest feature level that all nodes seen so far support.
   [[nodiscard]] FeatureLevel level_of_seen() const;
-  // Returns a message that names the nodes that prevent this feature level, or an empty string if none does.
+  // Returns a message that lists the nodes that block an upgrade to `level`, or an empty string if there are
+  // none.
   [[nodiscard]] std::string describe_blockers(FeatureLevel level) const;
 
   CoreContext& context_;

@@ -10,9 +10,12 @@ namespace esc::broker {
 inline constexpr FeatureLevel kLevelOfCredentialOrigins{4};
 inline constexpr FeatureLevel kLevelOfLogouts{4};
 inline constexpr FeatureLevel kLevelOfUserGroups{4};
-inline constexpr std::size_t kLogoutsMax = 256;  // logged-out sessions per user that have not yet expired
+// The maximum number of logouts stored per user. A logout marks a console session as ended before its expiry
+// time.
+inline constexpr std::size_t kLogoutsMax = 256;
 inline constexpr std::size_t kUsersWithLogoutsMax = 20'000;
-// A logout is kept this much longer than its session, for nodes whose clocks are behind.
+// How long a logout stays stored after its session has expired. Without this margin, a node whose clock is
+// behind would accept the session again.
 inline constexpr WallMs kLogoutMarginMs = 3'600'000;
 inline constexpr std::string_view kTooManyGroups =
     "a user can belong to at most 100 user groups; use fewer groups";
@@ -20,13 +23,14 @@ inline constexpr std::string_view kTooManyGroups =
 // Returns true if the user is an administrator, directly or through a user group in kafka.administrators.
 [[nodiscard]] bool is_administrator(const BrokerOptions& options, const replica::User& user);
 
-// Returns the user with the change applied. It is idempotent and does not update User::origin.
+// Returns a copy of the user with the change applied. Applying the same change twice has no further effect.
+// User::origin is left unchanged, and origin_after() computes its new value.
 [[nodiscard]] replica::User changed_user(replica::User user, const ChangeUser& admin_request);
 [[nodiscard]] replica::CredentialOrigin origin_after(const replica::User& before,
                                                      const ChangeUser& admin_request);
 
-// Adds the session to the logouts and drops expired ones. Exceeding kLogoutsMax ends all sessions of the
-// user.
+// Returns `logouts` with `session` added and expired entries removed. If there would be more than kLogoutsMax
+// entries, the result ends all sessions of the user.
 [[nodiscard]] replica::Logouts with_logout(replica::Logouts logouts, WallMs session, WallMs now);
 
 }  // namespace esc::broker

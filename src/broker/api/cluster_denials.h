@@ -1,5 +1,7 @@
-// Responses to requests that lack a permission on the cluster resource. For these APIs, Kafka repeats
-// CLUSTER_AUTHORIZATION_FAILED (31) in every item. ElectLeaders version 0 has no top-level error code.
+// These functions respond to a client that lacks the required permission on the cluster resource. Like Kafka,
+// they repeat CLUSTER_AUTHORIZATION_FAILED (31) for every partition or user that the request lists. For
+// ElectLeaders version 0 this is the only way to report the error, because that response has no top-level
+// error code.
 #pragma once
 
 #include "esc/broker/broker.h"

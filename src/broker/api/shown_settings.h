@@ -16,7 +16,8 @@ namespace esc::broker {
 // The source of a value, numbered as in Kafka's ConfigSource.
 enum class Source : std::int8_t { topic = 1, node = 2, all_nodes = 3, file = 4, built_in = 5, group = 8 };
 
-// A setting with its value from each source, in order of precedence. The first layer is the effective value.
+// A setting with one Layer for each source that defines a value for it. The layers are in order of
+// precedence, so the first layer holds the effective value.
 struct Setting {
   struct Layer {
     std::string name;
@@ -30,8 +31,9 @@ struct Setting {
   std::string_view documentation;
   std::vector<Layer> layers;
 
-  // Appends the configuration file's value if it differs from the built-in default `unless_set`, and then the
-  // default. An empty default is omitted if the file overrides it.
+  // Appends up to two layers, one for the configuration file's value (`of_file`) and one for the built-in
+  // default (`unless_set`). The file's layer is omitted if both values are equal. The default's layer is
+  // omitted if the default is empty and the file overrides it.
   void add_file(std::string_view name, std::string of_file, std::string unless_set) {
     const bool in_file = of_file != unless_set;
     if (in_file) layers.push_back({std::string(name), std::move(of_file), Source::file});
@@ -40,8 +42,9 @@ struct Setting {
   }
 };
 
-// Returns the settings of a topic with these overrides, or the topic defaults if there are none. `own` adds
-// this node's dynamic settings to the cluster-wide ones.
+// Returns the settings of a topic that has the given overrides. With empty `overrides`, the result describes
+// the topic defaults. Cluster-wide dynamic settings are always included. If `own` is true, the dynamic
+// settings that apply only to this node are included too.
 [[nodiscard]] std::vector<Setting> settings_of_topic(const CoreContext& context,
                                                      const TopicSettings& settings,
                                                      const TopicOverrides& overrides, bool own);

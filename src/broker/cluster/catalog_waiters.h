@@ -54,8 +54,8 @@ class CatalogWaiters {
  private:
   void pass_on(Request& request);
   void take_response(ForwardedRequest& forwarded);
-  // Sends or resends the request when due. Returns true once the response has arrived or is no longer
-  // awaited.
+  // Sends or resends the request when that is due. Returns true when forwarding has ended. It ends when the
+  // response arrives, the local catalog becomes current, the deadline passes or the node shuts down.
   [[nodiscard]] bool is_over(ForwardedRequest& forwarded, Nanos now);
   [[nodiscard]] NodeId next_target(std::size_t asked) const;
   // Sends the response to the node that forwarded the request.

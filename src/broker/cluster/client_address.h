@@ -15,9 +15,9 @@ struct ClientAddress {
   std::uint16_t port = 0;
 };
 
-// Returns true if the client receives the first listener's addresses. This applies to clients of that
-// listener, to clients of the admin socket (which has no addresses) and to requests forwarded by another
-// node.
+// Returns true if responses to this request advertise the addresses of the first listener (kafka.listen).
+// This is the case if the request arrived on that listener or was forwarded by another node. It is also the
+// case for the admin socket, which has no network address to advertise.
 [[nodiscard]] bool uses_first_listener(const Request& request);
 
 // Returns the node's advertised address for the request's listener, or nullopt if it has none.

@@ -25,13 +25,15 @@ struct LeaderHint {
 
 class LeaderHints {
  public:
-  // The time allowed for a loss of leadership to reach this core's cluster view.
+  // Just after this node loses leadership, this core's cluster view may still name it as the leader. In that
+  // case a NOT_LEADER_OR_FOLLOWER (6) response waits up to this long for the view to be updated.
   static constexpr Nanos kUpdateDelay = 20 * kMillisecond;
 
   LeaderHints(CoreContext& context, RequestManager& request_manager)
       : context_(context), request_manager_(request_manager) {}
 
-  // Adds a hint for the partition if `code` is one of the two errors that carry the leader.
+  // Adds a hint to the request if `code` is NOT_LEADER_OR_FOLLOWER (6) or FENCED_LEADER_EPOCH (74). `leader`
+  // is the response field that respond() fills in later.
   static void note(Request& request, RaftGroupId group, wire::ErrorCode code, wire::LeaderIdAndEpoch& leader);
   // Sends the response with the leaders of the partitions passed to note(). If `patient` is true, the
   // response may wait for elections to finish.
@@ -52,7 +54,7 @@ class LeaderHints {
     });
   }
   std::uint32_t do_work(Nanos now);
-  // Returns true unless a Raft group recently lost its leader and is still electing a new one.
+  // Returns false while any Raft group that recently lost its leader is still electing a new one.
   [[nodiscard]] bool all_known(Nanos now) const;
 
  private:

@@ -29,8 +29,9 @@ class NodeWatch {
 
   explicit NodeWatch(NodeId self) : self_(self) {}
 
-  // Updates gone() and returns true if it changed. `nodes` lists all nodes, including this one. A node that
-  // has never been linked also gets the full grace period.
+  // Updates gone() and returns true if that list changed. `nodes` lists all nodes, including this one.
+  // `linked` must return true if this node has a connection to the given node. Even a node that has never
+  // been connected counts as gone only after kGoneAfter.
   bool look(Nanos now, std::span<const NodeId> nodes, const std::function<bool(NodeId)>& linked);
   [[nodiscard]] const std::vector<NodeId>& gone() const { return gone_; }
 

@@ -1,18 +1,19 @@
-// Redirects clients to another broker by closing their connection. Stock clients stay with a broker as long
-// as it responds, and they retry elsewhere after a disconnect. There are three cases.
+// Redirects clients to another broker by closing their connection. Standard Kafka clients stay with a broker
+// as long as it responds, and they retry elsewhere after a disconnect. There are three cases.
 //
-// 1. The node knows no leader of any Raft group, so it may be isolated. A client would wait here until its
-// records expire. If a client still finds no leader kLeaderTimeout after its first attempt, the node responds
-// and then closes the connection. A node that knows any leader keeps the connection, which may be in use.
+// 1. The node knows no leader of any Raft group, so it may be isolated. A producer would keep waiting on this
+// node until its records time out. If the client's lookups have found no leader for kLeaderTimeout, the node
+// responds and then closes the connection. If the node knows at least one leader, it keeps the connection
+// open, because the client may be using it for other partitions.
 //
 // 2. The node's topics, users or ACLs remain out of date (catalog_waiters.h). The node closes the connection
 // without responding, because an error would make the Java client forget the topics that it knows.
 //
-// 3. librdkafka sends OffsetFetch to a node that is not the coordinator, which is common because leaders move
-// automatically. After NOT_COORDINATOR (16) it never retries and stops consuming those partitions, but after
-// a disconnect it looks up the coordinator. Other clients need the error code. From feature level 4 on, the
-// node forwards the request (groups/forwarded_reads.h) and disconnects only if no coordinator responds in
-// time.
+// 3. librdkafka sends OffsetFetch to a node that is not the coordinator. This is common, because the
+// coordinator is a Raft leader and leadership moves automatically. If librdkafka receives NOT_COORDINATOR
+// (16), it does not retry, and it stops consuming the requested partitions. After a disconnect, however, it
+// looks up the coordinator again. Other clients need the error code. From feature level 4 on, the node
+// forwards the request (groups/forwarded_reads.h) and disconnects only if no coordinator responds in time.
 //
 // Threading: the connection's core.
 #pragma once
@@ -24,8 +25,8 @@
 
 namespace esc::broker {
 
-// How long a client may look for a leader without success before the node disconnects it (case 1). The value
-// exceeds an election, because switching brokers during an election would not help.
+// How long a client may look for a leader without success before the node disconnects it (case 1). This is
+// longer than a normal election takes, because switching brokers during an election would not help.
 inline constexpr Nanos kLeaderTimeout = kSecond;
 
 // Tracks how long the client has found no leader (case 1). Call it before responding to a leader lookup.

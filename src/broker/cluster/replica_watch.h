@@ -22,7 +22,8 @@ namespace esc::broker {
 class ReplicaWatch {
  public:
   static constexpr Nanos kInterval = 100 * kMillisecond;
-  // The interval for repeating a report, which a follower can miss after a reconnect or a dropped message.
+  // How often the leader resends an unchanged in-sync set. A follower may have missed the previous report
+  // because of a reconnect or a dropped message.
   static constexpr Nanos kReportAgain = 500 * kMillisecond;
 
   explicit ReplicaWatch(CoreContext& context) : context_(context), groups_(context.options().groups) {}

@@ -24,9 +24,9 @@ namespace esc::broker {
 // The message that accompanies an authorization error code.
 inline constexpr std::string_view kNotAuthorized = "the ACLs do not allow this operation";
 
-// The feature level that is required for ACLs with a CIDR range, ACLs for a user group, and ACLs that have no
-// effect. An older node would ignore a DENY for a CIDR range or a user group, and it rejects an ACL that has
-// no effect.
+// The feature level that enables three further kinds of ACL: those with a CIDR range, those for a user group,
+// and those that Kafka accepts although they have no effect. A node of an earlier release would ignore a DENY
+// of the first two kinds, and would reject the third kind.
 inline constexpr FeatureLevel kLevelOfAllAcls{4};
 
 class Access {
@@ -56,25 +56,26 @@ class Access {
                                                std::string_view name) const;
   // Checks for Create on the topic or on the cluster. Create on the cluster does not cover the audit topic.
   [[nodiscard]] wire::ErrorCode check_creation(std::string_view topic) const;
-  // Returns true if the client may write canaries (health check records), which requires Describe on the
-  // cluster. Nodes normally write them (admin/canaries.h), but esctl 0.2.0 creates the topic and writes them
-  // itself.
+  // Returns true if the client may write canaries (health check records). The client needs Describe on the
+  // cluster for this. Normally only nodes write canaries (admin/canaries.h). Clients are allowed to because
+  // esctl 0.2.0 creates the canary topic and writes to it directly.
   [[nodiscard]] bool tries_canaries() const;
   // Checks that the client may obtain a producer id. It needs Write on some topic or IdempotentWrite on the
   // cluster.
   [[nodiscard]] wire::ErrorCode check_producer() const;
 
-  // Returns true if the client has this permission on the cluster, which some APIs accept in place of their
-  // usual permission. It can return false in observe mode too, so that the usual check runs and reports the
-  // denial.
+  // Returns true if the client has this permission on the cluster resource. Some APIs accept that in place of
+  // a permission on the individual resource. Observe mode does not turn a false result into true. The caller
+  // therefore goes on to check the individual resource, and that check reports any denial.
   [[nodiscard]] bool has_on_cluster(auth::Operation operation) const;
   // Returns true if the client's Create or Delete permission on the cluster covers this topic. It covers
   // every topic except the audit topic.
   [[nodiscard]] bool cluster_covers(auth::Operation operation, std::string_view topic) const;
   // Returns true if the operation is allowed in the current mode. Does not report a denial.
   [[nodiscard]] bool allows(auth::Operation operation, auth::ResourceType type, std::string_view name) const;
-  // Returns true if a response may list the resource, and false if it must silently omit it. In observe mode,
-  // returns true and records the missing permission.
+  // Returns true if a response may list the resource. If the result is false, the caller must omit the
+  // resource without an error. In observe mode the result is true, and a missing permission is added to
+  // CoreContext::omissions().
   [[nodiscard]] bool shows(auth::ResourceType type, std::string_view name,
                            auth::Operation operation = auth::Operation::describe) const;
   [[nodiscard]] bool shows_topic(std::string_view name) const {
@@ -88,7 +89,8 @@ class Access {
   [[nodiscard]] std::uint32_t operations(auth::ResourceType type, std::string_view name) const;
   void report(Denials& table, auth::Operation operation, auth::ResourceType type, std::string_view name,
               bool holds) const;
-  // Reports a denial. Returns the error code if the denial is enforced (`holds`), and `none` otherwise.
+  // Reports a denial. `holds` is true if the denial is enforced. Returns the authorization error in that
+  // case, and `none` otherwise.
   [[nodiscard]] wire::ErrorCode reject(auth::Operation operation, auth::ResourceType type,
                                        std::string_view name, bool holds) const;
 

@@ -86,7 +86,7 @@ template <class Topics>
   const auto epoch = static_cast<std::int32_t>(group.term().value());
   if (leader_epoch != -1 && leader_epoch < epoch) return wire::ErrorCode::fenced_leader_epoch;
   if (leader_epoch > epoch) return wire::ErrorCode::unknown_leader_epoch;
-  // The leader will create a missing partition shortly, so that error is retriable too.
+  // A null partition is one that the leader has yet to create, so it gets the same retriable error.
   if (!group.leading() || partition == nullptr) return wire::ErrorCode::not_leader_or_follower;
   return wire::ErrorCode::none;
 }

@@ -28,8 +28,8 @@ class Gather {
  public:
   using Then = void (*)(void* context);
 
-  // Starts a round of calls. `then` runs on this core once sent() has been called and all replies have
-  // arrived, possibly inside sent().
+  // Starts a new set of calls. The callback `then` runs on this core once sent() has been called and all
+  // replies have arrived. If the replies arrive first, the callback runs inside sent().
   void begin(void* context, Then then) {
     context_ = context;
     then_ = then;
@@ -38,7 +38,7 @@ class Gather {
   void send(Router& router, Call& call, CoreId core, void (*run)(Call&, Broker&)) {
     send(router, call, core, run, [](Call& base, Broker&) { base.gather->arrived(); });
   }
-  // Sends a call with a custom `done` callback, which must call arrived() last.
+  // Sends a call with a custom `done` callback. The last action of that callback must be to call arrived().
   void send(Router& router, Call& call, CoreId core, void (*run)(Call&, Broker&),
             void (*done)(Call&, Broker&)) {
     ++left_;
@@ -62,13 +62,15 @@ class Gather {
   void send_parts(Router& router, Parts& parts, void (*run)(Call&, Broker&)) {
     send_parts(router, parts, run, [](const auto&) { return true; });
   }
-  // Delays `then` until one additional arrived(), so that more calls can be sent.
+  // Prevents the callback `then` from running while the caller sends more calls. The caller must balance each
+  // hold() with one call of arrived().
   void hold() { ++left_; }
   // Counts one reply, and runs `then` after the last one.
   void arrived() {
     if (--left_ == 0) then_(context_);
   }
-  // Returns true, inside a `done` callback, if no other call is in flight.
+  // Returns true if the reply being handled is the last outstanding one. Use it only inside a `done`
+  // callback.
   [[nodiscard]] bool last() const { return left_ == 1; }
 
  private:
@@ -122,8 +124,8 @@ struct Scatter {
     parts = memory.allocate<P>(broker.context().router().cores());
     return items.data() != nullptr && parts.data() != nullptr;
   }
-  // Runs `run` on each core that has items, and afterward `then` on this core. request.state must point to
-  // this object.
+  // Calls the function `run` on each core that has items. After all those cores have replied, calls the
+  // function `then` on this core. request.state must point to this object.
   void send(Broker& broker, Request& request, void (*run)(Call&, Broker&), Finish then) {
     split(broker.context().router(), items, parts);
     finish = then;
@@ -181,8 +183,9 @@ template <class State, class Topics, class Take>
   return state;
 }
 
-// Visits each item of a part and then replies. Use it as the part's `run`. An asynchronous visit increments
-// part.waiting and calls part.visited() when it finishes.
+// Calls `visit` for each item of a part, and replies when all visits have finished. Use this function as the
+// part's `run` callback. If `visit` starts asynchronous work, it must increment part.waiting and call
+// part.visited() when that work finishes.
 template <class P, void (*visit)(P&, typename P::Item&)>
 void visit_items(Call& base, Broker& owner) {
   auto& part = static_cast<P&>(base);

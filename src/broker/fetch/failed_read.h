@@ -6,9 +6,11 @@
 
 namespace esc::broker {
 
-// Logs the store error `code` and reports corruption to the Raft group, which then resynchronizes the replica
-// from its peers. Returns OFFSET_OUT_OF_RANGE (1) if retention deleted the data first, and
-// KAFKA_STORAGE_ERROR (56) otherwise. Call it on the Raft group's core. The partition may already be deleted.
+// Converts the store error `code` into the error for the client. Returns OFFSET_OUT_OF_RANGE (1) if the data
+// was deleted before it could be read. Otherwise logs the error and returns KAFKA_STORAGE_ERROR (56).
+// Corruption is also reported to the Raft group, which then resynchronizes the replica from its peers.
+//
+// Call this function on the Raft group's core. The call is safe even if the partition has been deleted.
 [[nodiscard]] wire::ErrorCode failed_read(CoreContext& context, RaftGroupId group, PartitionId partition,
                                           Errc code);
 

@@ -1,9 +1,11 @@
-// A FetchCall is the part of a Fetch request for the partitions of one core. The connection's core (the
-// origin) sends it to that core (the owner) twice. The first call waits until enough data is committed. The
-// second reads from the in-memory tail cache or the segment files into a buffer of the origin.
+// A FetchCall is the part of a Fetch request that covers the partitions of one core. That core is called the
+// owner, and the core of the client's connection is called the origin. The origin sends the call to the owner
+// in two steps. In the first step, the owner waits until enough data is committed. In the second step, the
+// owner reads batches into a buffer that the origin provides. They come from the segment files or from the
+// tail cache, which keeps the newest batches in memory.
 //
-// If the batches read contain no record that is visible to the client, the owner searches for the next batch
-// that does and repeats the read from there.
+// A read may yield only batches without any record that is visible to the client. The owner then searches for
+// the next batch with a visible record, and repeats the read from there.
 #pragma once
 
 #include <span>
@@ -30,9 +32,11 @@ struct FetchItem {
   Offset until{-1};    // read limit: high_watermark, or last_stable for read_committed
   Offset skip_to{-1};  // the search found no visible record before this offset; -1 if not searched
   ByteView records;
-  std::span<const AbortedRange> aborted;  // overlapping `records`; in the request's memory
-  std::uint32_t first_batch_bytes = 0;    // size of the first batch, if it did not fit
-  FetchItem* next = nullptr;              // next item for the same core
+  // The aborted transactions that overlap `records`. The array is in the request's memory.
+  std::span<const AbortedRange> aborted;
+  // The size of the first batch. It is set only if that batch was too large for the available buffer space.
+  std::uint32_t first_batch_bytes = 0;
+  FetchItem* next = nullptr;  // next item for the same core
 };
 
 struct FetchCall;
@@ -45,8 +49,9 @@ struct FetchRead {
 };
 
 inline constexpr std::size_t kFetchReadsMax = 8;  // concurrent file reads per call
-// A call stops searching after this many bytes, so that the response arrives before the client's timeout. The
-// response then contains the last batches searched, and the client continues after them.
+// The maximum number of bytes that a call scans in search of a visible record. The limit lets the response
+// arrive before the client's timeout. At the limit, the response contains the batches that were scanned last,
+// so the client's next Fetch starts after them.
 inline constexpr std::uint64_t kFetchSearchBytesMax = 64 * kMiB;
 
 struct FetchCall : Part<FetchItem> {
@@ -59,8 +64,9 @@ struct FetchCall : Part<FetchItem> {
   bool any_error = false;
   // True while the call waits on its partitions. Only the owner uses this field.
   bool parked = false;
-  bool hurried = false;  // the origin has requested an early end
-  // True while the origin awaits the reply to the wait. Only the origin uses this field.
+  bool hurried = false;  // True if the origin has requested that the wait end early (see EndWaitCall).
+  // True from when the origin sends the call for the first step until the owner replies. Only the origin uses
+  // this field.
   bool out = false;
   // Read state.
   std::span<FetchRead> reads;  // slots for file reads; at least one
@@ -72,7 +78,8 @@ struct FetchCall : Part<FetchItem> {
   std::uint64_t bytes_read = 0;    // total size of the batches read
   std::uint32_t bytes_needed = 0;  // buffer size required if the first batch did not fit
   // Search state for the item at the cursor.
-  ByteSpan scratch;    // from the response pool of the owner's core
+  // The buffer that the search reads into. It comes from the response pool of the owner's core.
+  ByteSpan scratch;
   Offset search_from;  // the first offset that has not been searched
   std::uint64_t bytes_searched = 0;
   // The aborted transactions of each item, or null if there are none. The owner allocates the list with
@@ -80,14 +87,16 @@ struct FetchCall : Part<FetchItem> {
   std::vector<std::pair<FetchItem*, std::vector<AbortedRange>>>* aborted = nullptr;
 };
 
-// Ends a wait early. This is a separate call because the owner still holds the FetchCall. The request must
-// stay alive until this call returns.
+// Requests that the owner stop waiting for records. The origin cannot use the FetchCall for this, because the
+// owner has exclusive access to it during the wait. The request must stay alive until the owner has replied
+// to the EndWaitCall.
 struct EndWaitCall : Call {
   FetchCall* fetch = nullptr;
 };
 
-// Collects calls whose wait ended during a commit and replies to them in the next event loop iteration, when
-// it is safe to unlink all their waiters.
+// Collects the calls that stop waiting because a Raft group has committed new records. It is not safe to
+// unlink a call's `waiters` from their partitions while the commit is being processed. This class therefore
+// unlinks them and replies in the next event loop iteration.
 class EndedWaits {
  public:
   void add(FetchCall& call) { calls_.push_back(call); }

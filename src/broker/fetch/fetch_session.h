@@ -33,7 +33,9 @@ class FetchSession : public ListNode<FetchSession> {
     PartitionId partition;
     RaftGroupId group;
     wire::ErrorCode code = wire::ErrorCode::none;  // error from looking up the partition
-    bool wanted = true;  // false once removed; kept because clients often add it again
+    // False if the client has removed the partition from the session. The entry is kept, because clients
+    // often add the partition again.
+    bool wanted = true;
     std::int64_t offset = 0;
     // The values last sent to the client, or -1 if none were sent.
     std::int64_t high_watermark = -1;
@@ -57,7 +59,8 @@ class FetchSession : public ListNode<FetchSession> {
     return partitions_.capacity() * sizeof(Partition) + topic_bytes_;
   }
 
-  // Updates the partitions that are already in the session. Returns the bytes needed to add the new ones.
+  // Updates those partitions of the request that are already in the session. Returns how many bytes of memory
+  // add() needs for the remaining partitions.
   [[nodiscard]] std::size_t refresh(const wire::FetchRequest& request);
   // Adds the request's new partitions.
   void add(const wire::FetchRequest& request);
@@ -73,7 +76,8 @@ class FetchSession : public ListNode<FetchSession> {
     for (const Partition& partition : partitions_)
       if (partition.wanted) visit(*partition.topic, *item++);
   }
-  // Returns how many of the items, after reading, belong in the incremental response.
+  // Returns the number of items that the incremental response must list. These are the items with records, an
+  // error or changed offsets. Call it after the partitions have been read.
   [[nodiscard]] std::size_t count_updates(std::span<const FetchItem> items) const;
   // Calls notify(topic, index, item) for each item that belongs in the response, and remembers the offsets
   // sent. The next fetch starts with the first partition whose records did not fit.
@@ -105,8 +109,10 @@ class FetchSession : public ListNode<FetchSession> {
   std::size_t topic_bytes_ = 0;
   std::vector<Partition> partitions_;  // sorted by topic and index
   std::size_t wanted_ = 0;
-  std::size_t first_ = 0;              // index of the partition to read first
-  std::uint64_t located_version_ = 0;  // topics_version() at the last lookup; 0 forces a lookup
+  std::size_t first_ = 0;  // index of the partition to read first
+  // The value of ClusterView::topics_version() when the partitions were last looked up in the cluster view.
+  // The value 0 forces a new lookup.
+  std::uint64_t located_version_ = 0;
 };
 
 template <class Notify>

@@ -26,8 +26,8 @@ struct Request;
 // The feature level that enables the consumer group protocol with server-side assignment (KIP-848).
 inline constexpr FeatureLevel kConsumerGroupsSince{2};
 
-// A request, or part of one, for one coordinator. Calls are heap-allocated because they are few and can wait
-// long.
+// A request, or part of one, for one coordinator. These calls are allocated on the heap instead of in the
+// fixed-size request pool, because they can wait for a long time and there are few of them.
 struct CoordinatorCall : Call {
   virtual ~CoordinatorCall() = default;
   // Starts the work. It runs on the leader node, on the core that owns the Raft group. An implementation must
@@ -38,11 +38,13 @@ struct CoordinatorCall : Call {
   [[nodiscard]] virtual bool may_begin(CoreContext&) { return true; }
   // Returns false to delay the response. The Raft group's core checks again in each event loop iteration.
   [[nodiscard]] virtual bool may_finish(CoreContext&) { return true; }
-  // Returns the reader if the call only reads offsets. A follower can serve such a call (see ForwardedReads).
+  // If the call only reads committed offsets, returns the consumer group and member that it reads for.
+  // Otherwise returns nullopt. A follower can serve a call that only reads offsets (see ForwardedReads).
   [[nodiscard]] virtual std::optional<OffsetReader> offset_reader() const { return std::nullopt; }
   // Reads the offsets on the Raft group's core, once the replica is known to be current.
   virtual void read_offsets() {}
-  // Limits forwarding to one attempt. A leader that cannot confirm its leadership would otherwise loop.
+  // True once the call has been passed to ForwardedReads, which accepts each call only once. Otherwise a
+  // leader that cannot confirm its leadership would forward the same call endlessly.
   bool forwarded = false;
   // Handles the result on the request's core. The call is deleted afterwards.
   virtual void finish(Broker& origin) = 0;
@@ -130,7 +132,8 @@ class Coordinators {
 
   CoreContext& context_;
   KnownTopics topics_;
-  std::vector<std::unique_ptr<Machine>> machines_;  // by Raft group; null until the group is known here
+  // Indexed by Raft group id. An element is null until this core first uses that Raft group.
+  std::vector<std::unique_ptr<Machine>> machines_;
   ForwardedReads forwarded_reads_{context_, *this};
   IntrusiveList<Call> beginning_;
   IntrusiveList<Call> finishing_;

@@ -1,8 +1,8 @@
-// OffsetFetch at a node that is not the coordinator, from feature level 4 on. The node forwards the request's
-// group and member to the coordinator, which validates the member, confirms its leadership and returns its
-// commit index (ReadIndex, Raft dissertation 6.4). The node then reads the offsets from its own replica once
-// that has reached the index. The read is linearizable, and the messages stay small for any number of
-// offsets.
+// Serves OffsetFetch on a node that is not the coordinator, from feature level 4 on. The node sends the
+// consumer group name and the member id to the coordinator. The coordinator validates the member, confirms
+// that it is still the Raft leader, and returns its commit index (ReadIndex, Raft dissertation 6.4). The node
+// waits until its own replica has reached that index, and then reads the offsets locally. The read is
+// linearizable. No offsets are sent between the nodes, so the messages stay small.
 //
 // Threading: the core of the Raft group. Errors: NOT_COORDINATOR (16) after kTimeout.
 #pragma once
@@ -19,7 +19,8 @@ namespace esc::broker {
 class Coordinators;
 struct CoordinatorCall;
 
-// The client that reads offsets: a member of a consumer group, or any other client (no member, epoch -1).
+// Identifies the client that reads offsets. If the client is not a member of the consumer group, `member` is
+// empty and `epoch` is -1.
 struct OffsetReader {
   std::string group;
   std::string member;
@@ -30,8 +31,9 @@ struct OffsetReader {
 class ForwardedReads {
  public:
   static constexpr FeatureLevel kSince{4};
-  // How long a forwarded read may take before it fails. The value exceeds an election, so a read survives a
-  // leader change. Without a limit, the clients of an isolated node would never try another broker.
+  // How long a forwarded read may take before it fails. This is longer than a normal election takes, so a
+  // read survives a leader change. Without a limit, the clients of an isolated node would never try another
+  // broker.
   static constexpr Nanos kTimeout = kSecond;
 
   ForwardedReads(CoreContext& context, Coordinators& coordinators)
@@ -56,7 +58,8 @@ class ForwardedReads {
     Nanos send_at = 0;
     std::optional<Response> response{};
   };
-  // A read from another node that waits for this coordinator to confirm its leadership.
+  // A read that another node has forwarded to this coordinator. The read waits until this node has confirmed
+  // that it is still the leader.
   struct Confirmation {
     replica::RaftGroup* group = nullptr;
     NodeId from;

@@ -24,7 +24,8 @@ class GroupMetrics {
   void do_work(Nanos now);
 
  private:
-  // Keeps a counter monotonic while it tracks a sum that drops when a partition is deleted.
+  // Exports a sum over all partitions as a counter. The sum drops when a partition is deleted, but a counter
+  // must never decrease, so only increases of the sum are added.
   struct Followed {
     obs::Counter& counter;
     std::uint64_t sum = 0;
@@ -49,7 +50,8 @@ class GroupMetrics {
   struct RaftGroup {
     RaftGroup(obs::Scope& scope, RaftGroupId id);
     void show(const replica::RaftGroup& group);
-    // Publishes the replication lag of each member for which this node knows it.
+    // Publishes the replication lag of the Raft group's members. A leader knows the lag of every member, and
+    // a follower knows only its own.
     void show_lags(CoreContext& context, const ReplicaWatch& replicas, obs::Scope& scope,
                    const replica::RaftGroup& group);
     obs::Gauge& leader;
@@ -71,7 +73,8 @@ class GroupMetrics {
   Coordinators& coordinators_;
   const ReplicaWatch& replicas_;
   obs::Scope& scope_;
-  std::array<obs::Gauge*, coord::kPhases> groups_{};  // indexed by phase; null for unreported phases
+  // The number of consumer groups in each phase (state). An element is null if that phase has no metric.
+  std::array<obs::Gauge*, coord::kPhases> groups_{};
   obs::Gauge& members_;
   obs::Counter& rebalances_;
   obs::Counter& members_expired_;

@@ -24,7 +24,8 @@ namespace esc::broker {
 struct LagItem {
   std::string topic;
   std::int32_t index = 0;
-  // Without a commit the offset is -1, and the lag counts from the log start offset.
+  // If the consumer group has committed no offset for the partition, the offset is -1 and the lag counts from
+  // the log start offset.
   coord::CommittedOffset committed;
   // The results. A value of -1 means unknown.
   PartitionId partition;
@@ -48,8 +49,9 @@ class LagSurvey {
   LagSurvey(const LagSurvey&) = delete;
   LagSurvey& operator=(const LagSurvey&) = delete;
 
-  // Fills in `items` and then calls done(), possibly before returning. The time lag stays unknown if the
-  // batch is larger than `batch_bytes_max`.
+  // Fills in the results in `items` and then calls done(), possibly before returning. Measuring the time lag
+  // requires reading the batch with the first unconsumed record. If that batch is larger than
+  // `batch_bytes_max`, the item's time lag stays unknown.
   void measure(CoreContext& context, BufferPool& room, std::size_t batch_bytes_max);
   std::vector<LagItem> items;
 
@@ -61,7 +63,7 @@ class LagSurvey {
     store::ReadOp read;
   };
 
-  virtual void done() = 0;  // may delete this
+  virtual void done() = 0;  // Called when all items are measured. The implementation may delete this object.
   static void go_on(CorePart& part);
   // Measures one item. Returns false if it has started an asynchronous file read.
   [[nodiscard]] static bool look_at(CorePart& part, LagItem& item);

@@ -1,12 +1,13 @@
 // Preserves the order of an idempotent producer's batches after a retriable error (a new leader, missing
 // replicas or a full disk).
 //
-// A partition accepts any first sequence number from an unknown producer. If it stored a later batch first,
-// the retry of the rejected batch would be out of order, which is fatal in librdkafka. This class remembers
-// the rejected batch, so that later ones are rejected too. For known producers the normal sequence check is
-// enough.
+// If a partition has no state for a producer yet, it accepts any sequence number from that producer. Suppose
+// that the producer's first batch is rejected and its second batch is stored. The retry of the first batch is
+// then out of order, which is a fatal error in librdkafka. This class remembers the rejected batch, so that
+// later batches are rejected too until the retry arrives. Once the partition has state for the producer, the
+// normal sequence check is enough.
 //
-// A client may abandon the batch, so an entry expires after kTimeout, which covers the clients' retry
+// The client might never retry, so an entry expires after kTimeout. That is longer than the clients' retry
 // backoff.
 //
 // Threading: the core of the partition's Raft group. Memory: at most kMax entries.
@@ -56,7 +57,7 @@ class ExpectedBatches {
   }
 
  private:
-  // Sequences wrap from 2147483647 to 0.
+  // Returns true if `sequence` comes after `other`. Sequence numbers wrap from 2147483647 to 0.
   [[nodiscard]] static bool follows(std::int32_t sequence, std::int32_t other) {
     const std::uint32_t distance =
         (static_cast<std::uint32_t>(sequence) - static_cast<std::uint32_t>(other)) &

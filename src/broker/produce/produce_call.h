@@ -13,7 +13,8 @@
 
 namespace esc::broker {
 
-// The validation and recompression of a batch that is left to the side thread (a background worker).
+// Describes the validation and recompression that the side thread (a background worker) must perform for one
+// batch.
 struct RecordWork {
   wire::ProduceBatchLimits limits;
   bool checked = false;                                    // the records are already validated
@@ -26,8 +27,9 @@ struct RecordWork {
 struct TransactionalItem {
   txn::Writer writer;
   bool knows_abortable = false;  // the request's version has TRANSACTION_ABORTABLE
-  // The transaction branch (the transaction's part in this Raft group) that contains the batch. It is reset
-  // to 0 once the coordinator has decided on the branch.
+  // A Raft index that identifies the transaction branch containing the batch. A branch is the part of a
+  // transaction in one Raft group. The field is reset to 0 once the transaction coordinator has accepted or
+  // rejected the branch.
   Index branch{0};
 };
 
@@ -35,10 +37,13 @@ struct TransactionalItem {
 struct ProduceItem {
   PartitionId partition;
   RaftGroupId group;
-  // The validated batch. It is in the request buffer, in `held` or, if recompressed, in the request's memory.
+  // The validated batch. The view normally points into the request buffer. It points into `held` if that
+  // buffer is set, and into the request's memory if the batch was recompressed.
   ByteView batch;
   std::size_t arrived_bytes = 0;  // batch size as sent by the client
-  ByteSpan held;                  // the batch's own buffer, if the request is streamed
+  // A separate buffer for this batch. It is set only if the request is processed while it still arrives (see
+  // ProduceStream).
+  ByteSpan held;
   std::int32_t record_count = 0;
   wire::ErrorCode code = wire::ErrorCode::none;
   const char* reason = nullptr;               // static text that explains a rejection
@@ -75,16 +80,22 @@ struct ProduceItem {
 };
 
 struct ProduceCall : Part<ProduceItem>, ListNode<ProduceCall> {
-  Request* request = nullptr;              // null for a canary (the node's own test write)
-  const Connection* connection = nullptr;  // only for comparison; may already be closed
-  std::string_view principal;              // empty if unknown or not needed for authorization
-  bool has_groups = false;                 // the client belongs to a user group
-  ProduceItem* cursor = nullptr;           // next to append
-  Nanos started = 0;                       // arrival time of the request
+  Request* request = nullptr;  // null for a canary (the node's own test write)
+  // Identifies the client's connection. Do not dereference the pointer, because the connection may already be
+  // closed.
+  const Connection* connection = nullptr;
+  std::string_view principal;     // empty if unknown or not needed for authorization
+  bool has_groups = false;        // the client belongs to a user group
+  ProduceItem* cursor = nullptr;  // next to append
+  Nanos started = 0;              // arrival time of the request
   Nanos deadline = 0;
-  std::span<replica::CommitWaiter> waiters;  // indexed by Raft group; each core uses only its own
-  std::uint32_t uncommitted = 0;             // Raft groups that have yet to commit
-  bool sole = false;                         // the only call of its request, and on the request's own core
+  // Indexed by Raft group id. The calls to different cores share this array, and each core uses only the
+  // elements of its own Raft groups.
+  std::span<replica::CommitWaiter> waiters;
+  std::uint32_t uncommitted = 0;  // Raft groups that have yet to commit
+  // True if the request has no other call and this call runs on the connection's core. The request buffer can
+  // then be released as soon as the batches are appended.
+  bool sole = false;
 };
 
 // Runs a ProduceCall on the core that owns its Raft groups.
@@ -98,8 +109,9 @@ void run_produce(Call& call, Broker& broker);
 // The reason why append_batches() stopped.
 enum class AppendedUpTo : std::uint8_t { end, full_ring, held };
 
-// Appends batches starting at the cursor. After `end` the call replies by itself. Otherwise the caller must
-// retry later.
+// Appends batches, starting at call.cursor. The result `end` means that all batches are handled, and the
+// reply to the call is then sent automatically. After any other result, the caller must call this function
+// again later.
 AppendedUpTo append_batches(ProduceCall& call);
 
 // Returns true if the batch at the cursor must wait for its partition to be created or for a transaction to

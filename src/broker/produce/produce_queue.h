@@ -35,7 +35,8 @@ class ProduceQueue {
   IntrusiveList<ProduceCall> held_;
   // For each connection with a call in held_, the calls that arrived after that call.
   std::unordered_map<const Connection*, IntrusiveList<ProduceCall>> behind_;
-  // Calls that wait for ring buffer space. They are newer than any held call of the same connection.
+  // Calls that wait for space in the Raft log's ring buffer. If a connection has calls both here and in
+  // `held_`, the calls here arrived later.
   IntrusiveList<ProduceCall> blocked_;
   // Calls that were passed to await_replicas().
   IntrusiveList<ProduceCall> replicating_;

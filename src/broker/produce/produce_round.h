@@ -18,13 +18,15 @@ struct ProduceTerms {
   Nanos deadline = 0;
   wire::ErrorCode rejected = wire::ErrorCode::none;  // an error that rejects every batch
   std::optional<Index> authorization_known;          // see ProduceItem::authorization_known
-  dedup::Id transactional_id{};                      // from txn::hash_of(); none() if the request has no id
+  // The hash of the transactional id (txn::hash_of()). Its none() is true if the request has no transactional
+  // id.
+  dedup::Id transactional_id{};
 };
 [[nodiscard]] ProduceTerms make_terms(CoreContext& context, const Request& request, std::int16_t acks,
                                       std::int32_t timeout_ms, wire::NullableString transactional_id);
 
-// Returns `terms` with the result of authorizing a write to one topic. `name` is empty for an unknown topic
-// id.
+// Authorizes a write to one topic, and returns a copy of `terms` in which `rejected` is set if the write is
+// denied. `name` is empty if the request refers to the topic by an unknown id.
 [[nodiscard]] ProduceTerms terms_of_topic(CoreContext& context, const Request& request, ProduceTerms terms,
                                           const TopicView* view, std::string_view name);
 
@@ -43,9 +45,10 @@ struct ProduceRound : Scatter<ProduceCall>, ListNode<ProduceRound>, SideCall {
   RequestMemory* memory = nullptr;
   std::span<replica::CommitWaiter> waiters;  // indexed by Raft group
   Request* request = nullptr;
-  const Connection* connection = nullptr;  // rounds of one connection proceed in arrival order
-  std::string_view principal;              // as in ProduceCall
-  bool has_groups = false;                 // the client belongs to a user group
+  // Identifies the client's connection, so that the rounds of one connection can be sent in arrival order.
+  const Connection* connection = nullptr;
+  std::string_view principal;  // as in ProduceCall
+  bool has_groups = false;     // the client belongs to a user group
   Nanos deadline = 0;
   void* context = nullptr;
   Gather::Then then = nullptr;

@@ -22,8 +22,10 @@ class ProduceStream {
   ProduceStream(Broker& broker, Request& request, std::uint32_t frame_bytes)
       : broker_(broker), request_(request), frame_bytes_(frame_bytes), frame_left_(frame_bytes) {}
 
-  // After `ended` or `broken` the stream completes the request by itself. `broken` also closes the
-  // connection, because the input that follows cannot be parsed.
+  // The result of take(). `part` means that more of the request is expected, `ended` that all of it was
+  // consumed, and `broken` that it could not be processed. After `ended` or `broken`, the stream completes
+  // the request without further calls. After `broken`, the connection is also closed, because the remaining
+  // input cannot be parsed.
   enum class Taken : std::uint8_t { part, ended, broken };
   // Consumes as much as possible from the front of `bytes`. If the stream must wait for memory or for a round
   // to finish, Connection::retry is called when it can continue.
@@ -34,8 +36,9 @@ class ProduceStream {
   [[nodiscard]] std::size_t held_bytes() const { return filling_.size(); }
 
  private:
-  // The stream parses request `fields`, waits for `room` (a buffer) and receives a `batch`, until the input
-  // is `over`.
+  // The stream repeats three phases for each batch. In `fields` it parses the request fields before the
+  // batch, in `room` it obtains a buffer, and in `batch` it receives the batch. In the final phase, `over`,
+  // it accepts no more input.
   enum class Phase : std::uint8_t { fields, room, batch, over };
   struct Round {
     ProduceStream* stream = nullptr;
@@ -55,7 +58,8 @@ class ProduceStream {
   [[nodiscard]] ProduceTerms terms_now(const TopicView* view) const;
   // Allocates a buffer for the current batch. Returns false if the connection must wait.
   [[nodiscard]] bool find_room();
-  // Ensures that `filled_` is set. Returns false if both rounds are in flight or there is no memory.
+  // Ensures that a round is available to collect batches, and points `filled_` to it. Returns false if both
+  // rounds are in flight or there is no memory.
   [[nodiscard]] bool find_round();
   void read_batch(ByteView& bytes);
   void end_batch();

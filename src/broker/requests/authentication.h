@@ -43,15 +43,22 @@ enum class IdentitySource : std::uint8_t { node, user, token, certificate };
 struct Claim {
   std::string name{};  // the user whose password is checked
   Mechanism mechanism{};
-  auth::Credential credential{};             // a dummy that matches no password, if the user has none
+  // The credential to check the password against. If the user has no credential, this is a dummy that matches
+  // no password.
+  auth::Credential credential{};
   std::optional<auth::Credential> former{};  // the previous password, retained by --keep-old
   Nanos former_ends_at = 0;                  // when that password expires
   std::string_view objection{};              // if not empty, the reason to reject even a correct password
-  replica::User user{};         // the effective user; differs from `name` if a node impersonates it
-  IdentitySource known_by{};    // with IdentitySource::user, `user` is a copy of the catalog entry
-  Nanos ends_at = 0;            // expiry of the token or previous password, or 0 for none
-  std::string client_host{};    // address of the HTTP client that a node acts for, if any
-  std::string token_failure{};  // see auth::NodeExtensions
+  // The user that the client acts as. If a node impersonates a user, this is the impersonated user, and
+  // `name` is the node's internal user.
+  replica::User user{};
+  // The source of the identity. If it is IdentitySource::user, the field `user` is a copy of the catalog
+  // entry.
+  IdentitySource known_by{};
+  Nanos ends_at = 0;          // expiry of the token or previous password, or 0 for none
+  std::string client_host{};  // address of the HTTP client that a node acts for, if any
+  // The reason why a node rejected its HTTP client's token, or empty (see auth::NodeExtensions).
+  std::string token_failure{};
 
   // Returns true if the connection may authenticate again as any user, with any mechanism. This is allowed
   // after authentication by certificate. It is also allowed for a node that has connected on behalf of an
@@ -65,15 +72,21 @@ struct Authentication {
     Claim claim;
   };
 
-  bool missing = false;                      // the client must authenticate before other requests
-  Nanos ends_at = 0;                         // when reauthentication is required, or 0 for never
-  std::optional<Mechanism> chosen{};         // set from the handshake until the exchange ends
-  std::unique_ptr<Challenge> challenge{};    // the pending SCRAM challenge
-  std::optional<std::uint32_t> rejection{};  // server log id of an unacknowledged token rejection
-  std::unique_ptr<const Claim> done{};       // the authenticated identity, or null
-  bool over = false;                         // the user changed; pending responses carry no records
-  bool bare_tokens = false;                  // after SaslHandshake v0, messages are raw SASL tokens
-  std::string certificate_problem{};  // why the client's certificate was rejected; empty once it tries SASL
+  bool missing = false;                    // the client must authenticate before other requests
+  Nanos ends_at = 0;                       // when reauthentication is required, or 0 for never
+  std::optional<Mechanism> chosen{};       // set from the handshake until the exchange ends
+  std::unique_ptr<Challenge> challenge{};  // the pending SCRAM challenge
+  // Set after the client's OAuth token was rejected, while the node waits for the client to acknowledge the
+  // error (RFC 7628). The value is the id of the cause in the server log.
+  std::optional<std::uint32_t> rejection{};
+  std::unique_ptr<const Claim> done{};  // the authenticated identity, or null
+  // True if the authentication was revoked, for example because the user was changed. Fetch requests that are
+  // still pending then return no records.
+  bool over = false;
+  bool bare_tokens = false;  // after SaslHandshake v0, messages are raw SASL tokens
+  // The reason why the client's certificate was rejected. The text is cleared when the client starts SASL
+  // authentication.
+  std::string certificate_problem{};
 };
 
 // The maximum request size before authentication. It bounds the memory that an unauthenticated client can
@@ -93,15 +106,18 @@ class Authenticator {
  public:
   explicit Authenticator(CoreContext& context);
 
-  // Builds the claim for password authentication. `acts_for` is the user to impersonate and may be empty.
-  // Returns nullopt if the catalog is needed but may be out of date.
+  // Builds the claim for password authentication. `acts_for` names the user to impersonate, and is empty if
+  // there is no impersonation. Returns nullopt if the user must be looked up in the catalog and this node's
+  // catalog may be out of date.
   [[nodiscard]] std::optional<Claim> examine(Mechanism mechanism, std::string_view name,
                                              std::string_view acts_for,
                                              const auth::NodeExtensions& extensions = {}) const;
   // Builds the claim for a token that has already been validated.
   [[nodiscard]] Claim examine_bearer(const auth::Token& token) const;
-  // Maps the names in a client certificate, in the format of io::Net, to a user. The user need not exist. If
-  // it does, its locked and administrator flags apply. The error text is for the server log.
+  // Builds the claim for a client certificate. `subject` and `alternative_names` are the results of
+  // io::Net::peer_subject() and peer_alternative_names(). The user name derived from them need not exist in
+  // the catalog. If such a user exists, that user's locked and administrator flags apply. On failure, the
+  // error text is meant for the server log.
   [[nodiscard]] Result<Claim> examine_certificate(ListenerId listener, std::string_view subject,
                                                   std::string_view alternative_names) const;
   // Returns true if this node's list of users is current enough to authenticate clients.
@@ -130,7 +146,9 @@ class Authenticator {
   [[nodiscard]] const replica::User* find_node_user(std::string_view name) const;
 
   CoreContext& context_;
-  const std::string unknown_users_key_;  // derives the salts of nonexistent users
+  // The key from which dummy SCRAM salts are derived for nonexistent users, so that a client cannot detect
+  // whether a user exists.
+  const std::string unknown_users_key_;
   const std::string nonce_key_;
   std::vector<Principals> principals_;  // by ListenerId
   std::uint64_t nonces_ = 0;
