@@ -24,12 +24,13 @@ struct Call {
   Services& services;
   Kafka& kafka;
   const ops::HttpRequest& request;
-  std::vector<std::string> parts;            // the path segments that match each '*' of the route
-  std::map<std::string, std::string> query;  // the parameters; the last duplicate wins
-  std::string base;                          // this node's URL for the client: "http://HOST:PORT/PATH"
+  std::vector<std::string> parts;  // the path segments that match each '*' of the route
+  // The query parameters. If a name occurs more than once, its last value is used.
+  std::map<std::string, std::string> query;
+  std::string base;  // this node's URL for the client: "http://HOST:PORT/PATH"
   AuthenticatedUser visitor;
 
-  // Parses the body, which must be a JSON object. The view is valid as long as the request.
+  // Parses the body, which must be a JSON object. The view stays valid for the lifetime of the request.
   [[nodiscard]] Outcome<json::JsonView> object() const;
 };
 

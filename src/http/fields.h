@@ -27,10 +27,11 @@ class Fields {
   // Reads a JSON object. `status` is the HTTP status for errors. `place` is the object's path, such as
   // "records[2]", and is empty at the top level. `begins` is the position of the parsed text in the body.
   Fields(const json::JsonView& object, unsigned status, std::string place = {}, json::LinePlace begins = {});
-  // Reads query parameters. Proxies and browsers add their own, so an unknown name is rejected only if it
-  // resembles a known one.
+  // Reads query parameters. Proxies and browsers can add parameters of their own, so an unknown name is
+  // rejected only if it looks like a misspelling of a known name.
   explicit Fields(const std::map<std::string, std::string>& query);
-  // Returns a reader for a nested object. Pass it to take_error() after use.
+  // Returns a reader for a nested object. After reading the nested fields, pass that reader to take_error(),
+  // so that check() also reports its errors.
   [[nodiscard]] Fields inner(const json::JsonView& object, const std::string& name) const;
 
   // These functions read an optional field. The result is empty if the field is missing, null or invalid.
@@ -58,7 +59,8 @@ class Fields {
 
   // Fails if a field is unknown or invalid. Call it after all fields have been read.
   [[nodiscard]] Outcome<void> check() const;
-  // Like check(), but also rejects a body field that was sent as a query parameter and would be ignored.
+  // Works like check(), but also fails if the query `parameters` contain a field that belongs in the JSON
+  // body. The handler would otherwise silently ignore that value.
   [[nodiscard]] Outcome<void> check(const std::map<std::string, std::string>& parameters) const;
 
  private:
@@ -70,7 +72,8 @@ class Fields {
     // Returns a string, number or boolean as text.
     [[nodiscard]] std::optional<std::string> written() const;
   };
-  [[nodiscard]] const Field* find(std::string_view name) const;  // the last duplicate wins
+  // Returns the last field with this name, or null if there is none.
+  [[nodiscard]] const Field* find(std::string_view name) const;
   [[nodiscard]] const Field* ask(std::string_view name);
   [[nodiscard]] std::string path_of(std::string_view name) const;
   // Returns the value's position in the form " (line 1, column 40)".

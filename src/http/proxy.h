@@ -18,15 +18,16 @@ namespace esc::http {
 // Returns the base URL for links in responses, for example "https://events.example/console".
 [[nodiscard]] std::string address_of(const ops::HttpRequest& request, bool tls);
 
-// The properties of a browser's connection that determine cookie attributes. A proxy's headers can turn
-// `is_encrypted` on, but never off. Logins require a proxy to use TLS to the node or to run on its machine.
+// The properties of a browser's connection that determine cookie attributes. `is_encrypted` is true if the
+// connection to this node uses TLS, or if a proxy's headers report that the browser uses HTTPS. A login
+// through a proxy works only if the proxy connects to the node with TLS or runs on the node's machine.
 struct BrowserRoute {
   bool is_encrypted = false;
   std::string path{};  // the proxy's path prefix, such as "/console"; empty if there is none
 };
 [[nodiscard]] BrowserRoute browser_route(const ops::HttpRequest& request, bool tls);
 
-// The console's own report about its connection to the node.
+// The properties of the connection to the node, as the console observes them in the browser.
 struct PageView {
   std::string address{};      // the page's URL in the browser
   bool has_websocket = true;  // true if a WebSocket connection has succeeded

@@ -26,8 +26,9 @@ inline constexpr std::uint16_t kServiceLeaseGiven = 79;
 inline constexpr std::uint16_t kServiceAudit = 80;
 inline constexpr std::uint16_t kServiceAuditStored = 81;
 inline constexpr std::uint16_t kServiceTransactions = 82;
-// A node that serves OffsetFetch without being the coordinator requests, and receives, the commit index that
-// it must reach first.
+// These two messages let a node serve OffsetFetch although it is not the group coordinator. The node sends
+// the first message to the coordinator, which returns a commit index in the second. The node must reach that
+// index before it responds to the client.
 inline constexpr std::uint16_t kServiceOffsetRead = 83;
 inline constexpr std::uint16_t kServiceOffsetReadIndex = 84;
 

@@ -24,8 +24,10 @@ struct TopicSettings {
   std::int64_t segment_bytes = 64 * kMiB;
   std::int64_t max_message_bytes = 1'048'588;
   std::int64_t decompressed_record_bytes_max = std::numeric_limits<std::int32_t>::max() - 8;
-  std::int64_t min_insync_replicas = 1;  // only for acks=all; a majority is always required
-  bool log_append_time = false;          // message.timestamp.type is LogAppendTime
+  // This minimum applies only to acks=all. A commit needs a majority of the replicas even if the value is
+  // lower.
+  std::int64_t min_insync_replicas = 1;
+  bool log_append_time = false;  // message.timestamp.type is LogAppendTime
   // The deduplication window. A record is dropped if its event id (an identifier that the producer supplies;
   // see `dedup_id`) was committed to the same partition within this time. -1 disables deduplication.
   std::int64_t dedup_window_ms = -1;
@@ -37,14 +39,16 @@ struct TopicSettings {
   std::int64_t min_compaction_lag_ms = 0;
   double min_cleanable_dirty_ratio = 0.5;
   std::string dedup_id = "header:event-id";  // the source of the event id, "header:NAME" or "key"
-  std::int64_t segment_ms = 604'800'000;     // measured by record timestamps, from the first batch
+  // The age at which a segment rolls. The age is measured by record timestamps, starting at the segment's
+  // first batch.
+  std::int64_t segment_ms = 604'800'000;
   std::int64_t max_compaction_lag_ms = std::numeric_limits<std::int64_t>::max();
   // How far a record's timestamp may be behind or ahead of the server's clock. LogAppendTime topics ignore
   // these limits.
   std::int64_t timestamp_before_max_ms = std::numeric_limits<std::int64_t>::max();
   std::int64_t timestamp_after_max_ms = std::numeric_limits<std::int64_t>::max();
-  // The codec of compression.type. Batches that use another codec are recompressed. If it is unset, batches
-  // are stored as received.
+  // The codec of compression.type. Batches that use another codec are recompressed. If this field is nullopt,
+  // batches are stored as received.
   std::optional<wire::Codec> codec;
   std::int64_t gzip_level = wire::CompressionSettings::kGzipLevel;
   std::int64_t lz4_level = wire::CompressionSettings::kLz4Level;
@@ -90,10 +94,11 @@ struct ConfigChange {
                                                       const TopicOverrides& before,
                                                       const std::vector<ConfigChange>& changes,
                                                       bool replaces_all);
-// Marks a new topic as using the current defaults, in which message.timestamp.after.max.ms is one hour.
-// Topics without the mark keep the earlier default.
+// Adds an internal marker to the overrides of a new topic. For a topic with the marker, the default of
+// message.timestamp.after.max.ms is at most one hour. Older topics have no marker and keep their default.
 void adopt_new_defaults(TopicOverrides& overrides);
-// Returns the defaults for this topic, which depend on the mark set by adopt_new_defaults().
+// Returns the defaults for the topic with these overrides. The result differs from `defaults` only if the
+// topic has the marker from adopt_new_defaults().
 [[nodiscard]] TopicSettings resolve_defaults(const TopicSettings& defaults, const TopicOverrides& overrides);
 // Returns the effective settings of a topic. The overrides were validated before they were proposed. Keys
 // that this release does not know are skipped.

@@ -19,11 +19,12 @@ struct SaslCredentials {
   std::optional<auth::Hash> hash;  // the SCRAM hash function, or nullopt for PLAIN
   std::string user;
   std::string password;
-  std::shared_ptr<TokenSource> tokens{};  // selects OAUTHBEARER, which uses no other field
+  // If this is set, the client uses OAUTHBEARER and ignores the other fields.
+  std::shared_ptr<TokenSource> tokens{};
 };
 
-// The source of a key store or trust store. It is a file in any format that the pki module reads, or inline
-// PEM text, which takes precedence.
+// The source of a key store or trust store. `path` names a file in any format that the pki module reads, and
+// `pem` holds inline PEM text. If both are set, `pem` is used.
 struct StoreSource {
   std::string path{};
   std::string pem{};

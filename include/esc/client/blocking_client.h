@@ -102,7 +102,9 @@ class BlockingClient {
   Deadline deadline_;
   Deadline reauthenticate_at_ = Deadline::max();
   std::chrono::milliseconds session_lifetime_{};  // zero if the session does not expire
-  bool may_need_authentication_ = false;  // no credentials were sent, and only ApiVersions has had a response
+  // True while the client has sent no credentials and the server has responded only to ApiVersions. A
+  // disconnect in this state may mean that the server requires authentication.
+  bool may_need_authentication_ = false;
   RequestTracker request_tracker_;
   Reply<wire::ApiVersionsResponse> versions_;
   // The buffer for the current request. It is left uninitialized, because most requests use little of it.

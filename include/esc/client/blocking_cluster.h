@@ -31,8 +31,8 @@ class BlockingCluster {
   // Connects to any responsive node. A node that reports no controller may be isolated, so it is the last
   // choice.
   [[nodiscard]] Result<BlockingClient> any(Deadline deadline);
-  // Connects to the controller. If there is none, connects to any node, which then rejects controller
-  // requests.
+  // Connects to the controller. If the cluster has no controller, the function connects to any node. That
+  // node will reject requests that only the controller can serve.
   [[nodiscard]] Result<BlockingClient> controller(Deadline deadline);
   [[nodiscard]] Result<Coordinator> coordinator_of(std::string_view name, Deadline deadline,
                                                    KeyType type = KeyType::group);

@@ -57,8 +57,9 @@ struct Coordinator {
 };
 [[nodiscard]] Coordinator coordinator_in(const wire::FindCoordinatorResponse& answer);
 
-// Builds a request for the client's authorized operations on the cluster. Tools send it before optional
-// requests, because a denied request would appear in the server log, the metrics and the audit log.
+// Builds a request that returns the operations that the client may perform on the cluster. Tools use the
+// result to skip optional requests that would be denied, because each denial would appear in the server log,
+// the metrics and the audit log.
 [[nodiscard]] wire::DescribeClusterRequest authorized_operations_request();
 [[nodiscard]] bool may_describe_cluster(const wire::DescribeClusterResponse& answer);
 
@@ -69,7 +70,8 @@ class Contacts {
   static constexpr std::size_t kNodesMax = 16;  // the number of remembered addresses
   static constexpr std::chrono::seconds kAvoided{1};
 
-  // Adds the nodes in `metadata`. Known nodes are kept, because an isolated node lists only itself.
+  // Adds the nodes in `metadata`. Known nodes that are missing from `metadata` are kept, because the response
+  // may come from an isolated node, which lists only itself.
   void update_from_metadata(const wire::MetadataResponse& metadata);
   // Moves a node to the end of the order for the duration kAvoided. Call it after a failed request.
   void avoid(const std::string& address, Time now);

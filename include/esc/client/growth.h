@@ -1,9 +1,10 @@
-// Estimates how many bytes a topic receives in a day, from the offsets that ListOffsets returns for a few
-// times. The console and `esctl cluster disk` both use it.
+// Estimates how many bytes a topic receives in a day, from the offsets that ListOffsets returns for four
+// timestamps. The console and `esctl cluster disk` both use it.
 //
-// The records of the last 24 hours count once. If the topic's records cover less than a day, the rest of the
-// day is added at the lowest rate of the last three periods of 20 minutes. A burst therefore counts with its
-// own size, and a steady rate is extrapolated after an hour.
+// The estimate starts with the records of the last 24 hours. If the topic's records span less than a day, the
+// missing time is extrapolated. The extrapolation divides the last hour into three periods of 20 minutes and
+// uses the lowest of their rates. A short burst is therefore counted but not extrapolated. A steady rate is
+// extrapolated once it has lasted for an hour.
 #pragma once
 
 #include <algorithm>
@@ -58,8 +59,9 @@ class GrowthEstimate {
  private:
   std::int64_t now_ms_;
   std::int64_t records_ = 0;
-  std::array<std::int64_t, kAgesMs.size()> newer_{};  // records that are newer than each age
-  std::int64_t covered_ms_ = 0;                       // the part of the last day that the records cover
+  // For each age in kAgesMs, the number of records that are younger than that age.
+  std::array<std::int64_t, kAgesMs.size()> newer_{};
+  std::int64_t covered_ms_ = 0;  // the part of the last day that the records cover
 };
 
 }  // namespace esc::client

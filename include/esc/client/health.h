@@ -30,7 +30,8 @@ struct Health {
   std::vector<std::int32_t> may_stop;
 };
 
-// The end of the message about a leaderless Raft group that is expected to recover by itself.
+// A finding about a Raft group without a leader ends with this text if the Raft group is expected to recover
+// by itself.
 inline constexpr std::string_view kElecting = "an election is in progress";
 
 [[nodiscard]] Health evaluate_health(std::span<const NodeReport> nodes);

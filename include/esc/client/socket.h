@@ -26,12 +26,13 @@ using Deadline = std::chrono::steady_clock::time_point;
 // The cause of a failed connection or request. Each program formats its own message from it.
 struct ClientError {
   enum class Kind : std::uint8_t {
-    bad_address,            // not HOST:PORT
-    unknown_host,           //
-    not_connected,          // connection refused, host unreachable, or timeout
-    bad_certificates,       // the client's trust store cannot be loaded
-    no_tls,                 // the server does not use TLS
-    wants_tls,              // the server probably requires TLS, as it closed at the first plaintext request
+    bad_address,       // not HOST:PORT
+    unknown_host,      //
+    not_connected,     // connection refused, host unreachable, or timeout
+    bad_certificates,  // the client's trust store cannot be loaded
+    no_tls,            // the server does not use TLS
+    // The server closed the connection at the first plaintext request, so it probably requires TLS.
+    wants_tls,
     no_agreement,           // TLS negotiation failed
     not_trusted,            // the server's certificate is not trusted
     other_host,             // the server's certificate does not match the host name
@@ -73,8 +74,9 @@ struct Access;
 class Socket {
  public:
   // Connects, and blocks until the connection and any TLS handshake are complete. `address` is HOST:PORT,
-  // [IPV6]:PORT or a path. If the host has several IP addresses, each gets an equal part of the time. Only
-  // the TLS settings of `access` are used, and null selects plaintext.
+  // [IPV6]:PORT or a path. If the host has several IP addresses, the time until `deadline` is divided equally
+  // among them. Only the TLS settings of `access` are used. If `access` is null, the connection does not use
+  // TLS.
   [[nodiscard]] static std::expected<std::unique_ptr<Socket>, ClientError> open(
       const std::string& address, Deadline deadline, std::uint32_t message_bytes_max = kMessageBytesMax,
       const Access* access = nullptr);
@@ -98,7 +100,8 @@ class Socket {
   [[nodiscard]] const char* broken() const { return inbox_.broken(); }
   [[nodiscard]] bool has_tls_alert() const { return inbox_.has_tls_alert(); }
   // Returns the TLS error that ended the connection, if any. With TLS 1.3, a server rejects a client
-  // certificate only after the client has finished its handshake.
+  // certificate only after the client has finished its handshake. That error can therefore occur after open()
+  // has succeeded.
   [[nodiscard]] std::optional<ClientError> tls_failure() const;
   [[nodiscard]] bool sent_certificate() const;
   // Returns the server's leaf certificate as PEM, or an empty string without TLS.

@@ -37,8 +37,10 @@ class AbortedBatches {
   [[nodiscard]] bool next_is_aborted(const wire::BatchView& batch);
 
  private:
-  std::vector<wire::FetchResponse::AbortedTransaction> ahead_;  // not reached yet, in descending offset order
-  std::set<std::int64_t> producers_;                            // producers whose abort marker is still ahead
+  // The aborted transactions whose first offset has not been reached yet, in descending offset order.
+  std::vector<wire::FetchResponse::AbortedTransaction> ahead_;
+  // The producers whose aborted transaction has begun and whose abort marker has not been reached yet.
+  std::set<std::int64_t> producers_;
 };
 
 // The transaction states that block read_committed consumers.
@@ -62,7 +64,7 @@ struct Transaction {
   [[nodiscard]] std::int64_t open_ms(WallMs now) const;
 };
 
-// Returns the prefix of `ids` that fits into one DescribeTransactions request. It has at least one id.
+// Returns as many ids from the start of `ids` as fit into one DescribeTransactions request, but at least one.
 [[nodiscard]] wire::Array<wire::String> ids_for_one_request(wire::Array<wire::String> ids);
 
 }  // namespace esc::client

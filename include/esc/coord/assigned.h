@@ -7,8 +7,8 @@
 namespace esc::coord {
 
 // Returns the assigned partitions, including those that a member has yet to revoke. During a classic
-// rebalance the result is that of the last completed generation. It is empty for other protocol types, such
-// as Kafka Connect's.
+// rebalance the result is that of the last completed generation. The result is empty if the protocol type is
+// not "consumer", as with Kafka Connect.
 [[nodiscard]] Partitions assigned_partitions(const StoredGroup& group, const Topics& topics);
 
 }  // namespace esc::coord

@@ -6,9 +6,10 @@
 //   leadership changes ------->   | State |   ------> proposals for the Raft log, in order
 //   committed commands ------->
 //
-// State is built from the Raft log and is equal on every replica. The Raft leader also keeps volatile data,
-// namely joins in progress, session timers and pending requests. A new Raft leader treats stored groups with
-// members as Stable and restarts their session timers, so a failover costs clients only a retry.
+// The State object is built from the Raft log and is equal on every replica. The Raft leader also keeps
+// volatile data, namely joins in progress, session timers and pending requests. A new Raft leader treats
+// every stored group that has members as Stable and restarts the session timers. After a failover, the
+// members therefore only retry their requests and need no rebalance.
 //
 // In the classic protocol, one member (the group leader) assigns the partitions:
 //
@@ -73,9 +74,11 @@ struct Options {
   std::int32_t session_timeout_ms_min = 6'000;
   std::int32_t session_timeout_ms_max = 1'800'000;
   std::uint32_t group_members_max = 1'000;
-  std::uint32_t groups_max = 10'000;             // consumer groups with members or offsets, per Raft group
-  std::uint64_t state_bytes_max = 32 * kMiB;     // limit on the estimated size of State
-  std::uint32_t command_bytes_max = 768 * 1024;  // one group's members and assignments must fit
+  std::uint32_t groups_max = 10'000;          // consumer groups with members or offsets, per Raft group
+  std::uint64_t state_bytes_max = 32 * kMiB;  // limit on the estimated size of State
+  // The size limit of one command in the Raft log. All members and assignments of a group must fit into one
+  // command.
+  std::uint32_t command_bytes_max = 768 * 1024;
   std::uint32_t offset_metadata_bytes_max = 4096;
   // Offsets expire this long after their group becomes empty. In an active group, the offsets of a topic
   // without subscribers expire this long after their last commit.
@@ -124,8 +127,10 @@ struct JoinContext {
   std::int16_t version = 0;  // API version of the request
   std::string_view client_id;
   std::string_view client_host;
-  std::string_view unique;  // a value that was never used before, for the id of a new member
-  Viewer viewer{};          // a regex subscription matches only topics that this client may describe
+  // A string that was never used before. The coordinator builds the id of a new member from it.
+  std::string_view unique;
+  // The client's identity. A regex subscription matches only topics that this client may describe.
+  Viewer viewer{};
 };
 
 struct Rejection {
@@ -138,7 +143,8 @@ struct CommitRequest {
   std::int32_t generation = -1;
   std::string_view member;
   std::optional<std::string_view> instance;
-  std::vector<OffsetToCommit> offsets;     // only offsets with a known topic and metadata within the limit
+  // The caller must leave out offsets whose topic is unknown or whose metadata exceeds the size limit.
+  std::vector<OffsetToCommit> offsets;
   std::optional<std::int64_t> producer{};  // the producer id, if the commit is transactional
 };
 
@@ -190,8 +196,9 @@ struct GroupCounts {
 // The Raft leader's volatile data that classic and KIP-848 groups have in common.
 struct TimedGroup {
   std::string id;
-  Nanos due = std::numeric_limits<Nanos>::max();  // next check; no later than the earliest deadline
-  std::uint32_t in_flight = 0;                    // number of uncommitted proposals
+  // The time at which tick() next checks the group's timeouts. It is never later than the earliest of them.
+  Nanos due = std::numeric_limits<Nanos>::max();
+  std::uint32_t in_flight = 0;  // number of uncommitted proposals
 };
 class ConsumerGroup;
 struct LiveConsumer;
@@ -259,13 +266,14 @@ class Coordinator {
 
   [[nodiscard]] ConsumerGroupView describe(std::string_view group) const;
   [[nodiscard]] std::vector<GroupSummary> list() const;
-  // Returns group and member counts, which are zero on a follower. It iterates only over active groups.
+  // Returns the numbers of groups and members, which are zero on a follower. Groups that only store offsets
+  // are counted as Empty without being visited.
   [[nodiscard]] GroupCounts count() const;
 
   // --- Timers ---
 
-  // Handles session timeouts, rebalance timeouts and offset expiration. `wall_ms` is used only to propose
-  // which offsets expire.
+  // Handles session timeouts, rebalance timeouts and offset expiration. The wall-clock time `wall_ms` is used
+  // only to compute the cutoff time for expired offsets.
   void tick(Nanos now, WallMs wall_ms);
   [[nodiscard]] Nanos next_deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
 
@@ -295,10 +303,13 @@ class Coordinator {
     std::string leader;
     std::map<std::string, LiveMember, std::less<>> members;
     std::map<std::string, std::string, std::less<>> instances;  // instance id -> member id
-    std::map<std::string, Nanos, std::less<>> pending;  // issued member ids -> deadline to join (KIP-394)
+    // Maps each member id that was issued to a new client to the deadline by which the client must join with
+    // that id (KIP-394).
+    std::map<std::string, Nanos, std::less<>> pending;
     Nanos join_deadline = kNever;
-    // The latest end of the initial rebalance delay. If it is 0, the join phase ends as soon as all members
-    // have joined.
+    // The first rebalance of an empty group waits for further members (KIP-134). New members extend this
+    // initial delay, but not beyond this time. The value is 0 outside the delay, and the join phase then ends
+    // as soon as all members have joined.
     Nanos initial_until = 0;
     bool member_added = false;  // a member joined during the initial delay
     Nanos sync_deadline = kNever;
@@ -385,7 +396,8 @@ class Coordinator {
                                                                         Nanos now);
   [[nodiscard]] Rejection check_heartbeat(const wire::ConsumerGroupHeartbeatRequest& request,
                                           std::int16_t version) const;
-  // Finds or adds the joining member. If it replaces a static member, the old member id is added to `gone`.
+  // Finds or adds the joining member. If that member replaces a static member, the id of the replaced member
+  // is appended to `gone`.
   [[nodiscard]] std::expected<LiveConsumer*, Rejection> admit(ConsumerGroup& group, std::string_view member,
                                                               std::optional<std::string_view> instance,
                                                               bool classic,
@@ -403,7 +415,8 @@ class Coordinator {
   // Starts the member's rebalance timeout unless that timeout is already running.
   void expect_action(ConsumerGroup& group, LiveConsumer& member, Nanos now);
   void check_deadlines(ConsumerGroup& group, Nanos now);
-  // Schedules the group's next deadline, or destroys a group without members and uncommitted proposals.
+  // Schedules the group's next deadline. If the group has neither members nor uncommitted proposals, destroys
+  // the group instead.
   void settle(ConsumerGroup& group);
 
   // consumer_classic.cpp: classic members of KIP-848 groups, and conversion between the group types
@@ -426,7 +439,8 @@ class Coordinator {
   [[nodiscard]] static std::optional<TopicNames> read_by(const Live& group);
   [[nodiscard]] bool commits_are_under_way(std::string_view group) const;
   // Deletes the offsets of topics to which an active group no longer subscribes (KIP-211). Only offsets last
-  // committed at or before `until_ms` are deleted. Returns false if some remain for the next call.
+  // committed at or before `until_ms` are deleted. Returns false if another call is needed to delete the rest
+  // of these offsets.
   [[nodiscard]] bool forget_left_topics(std::int64_t until_ms);
 
   Options options_;

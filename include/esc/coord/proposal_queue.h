@@ -36,7 +36,8 @@ class ProposalQueue {
   }
   [[nodiscard]] Completion take_rejected() { return take(in_flight_); }
 
-  // Removes and returns the oldest completion if its command is committed, given the commit index `index`.
+  // Removes and returns the oldest completion if its command is in the Raft log at or before the commit index
+  // `index`. Otherwise returns nullopt.
   [[nodiscard]] std::optional<Completion> take_committed(Index index) {
     if (in_flight_ == 0 || entries_.front().index > index) return std::nullopt;
     --in_flight_;

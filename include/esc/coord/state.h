@@ -2,8 +2,8 @@
 // it.
 //
 // Every replica of a Raft group applies the same committed commands and holds the same state, from which a
-// new leader starts. The only clock is log time, which comes from the commands' timestamps. Applying a
-// command is idempotent per log index.
+// new leader starts. The only clock is log time, which comes from the commands' timestamps. A command whose
+// Raft log index has already been applied is ignored. The commands are:
 //
 //   members    stores a classic generation with its members (possibly none) and assignments
 //   consumers  adds, updates or removes members of a KIP-848 group
@@ -53,8 +53,8 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
-// A member of a KIP-848 group. If the member uses the classic protocol, it has `protocols` and its own
-// session timeout. Member::assignment is unused.
+// A member of a KIP-848 group. If the member uses the classic protocol, `protocols` is not empty and the
+// member chooses its own session timeout. Member::assignment is unused.
 struct ConsumerMember : Member {
   std::optional<std::string> rack;
   std::vector<std::string> topics;  // subscribed topics, sorted
@@ -151,13 +151,14 @@ class State {
  public:
   // Applies a command. Returns false and changes nothing if the command comes from a later release.
   bool apply(Index index, WallMs timestamp, ByteView command);
-  // Commits or discards the producer's staged offsets. `index` is the entry of the same Raft log that ends
-  // the transaction.
+  // Commits or discards the offsets that the producer has staged in its transaction. `index` is the index of
+  // the entry that ends the transaction. That entry is in the same Raft log as the commands.
   void end_transaction(Index index, WallMs timestamp, std::int64_t producer, bool committed);
 
   void save(std::vector<std::byte>& out) const;
-  // Starts an incremental save as state records (see MapSaver). load() expects their values concatenated in
-  // key order.
+  // Starts to save the state to `out` as key-value pairs (see MapSaver). Calls to save_some() continue the
+  // save in small steps. To restore the state, concatenate the values in key order and pass the result to
+  // load().
   void begin_saving(StateRecords& out, bool everything);
   [[nodiscard]] bool save_some();
   [[nodiscard]] Status load(ByteView state);
@@ -202,7 +203,8 @@ class State {
   void commit(Decoded& command, Index index, std::int64_t now_ms);
   void forget(Decoded& command);
   void expire(std::int64_t until_ms);
-  // Lowers stored timestamps to `now_ms` after a wrong clock has put them in the future.
+  // Sets every stored timestamp that is later than `now_ms` to `now_ms`. Such timestamps come from a clock
+  // that was ahead and has been corrected.
   void clamp_timestamps(std::int64_t now_ms);
   void drop(std::map<std::string, StoredGroup, std::less<>>::iterator group);
   // staged_offsets.cpp

@@ -4,16 +4,17 @@
 // Entries take 24 bytes each and have the same layout as the slice's file. They stay in memory, in chunks,
 // until the slice is sealed and written.
 //
-// The index has 256 open-addressing tables, selected by the first byte of the hash and at most 3/4 full. Each
-// slot takes 9 bytes: an 8-bit tag in one array, and a cell in another with the upper 42 bits of the hash and
-// the entry's position. These bits determine the slot, so a table grows in microseconds without reading
-// entries.
+// The index has 256 open-addressing tables, each at most 3/4 full. The first byte of the hash selects the
+// table. A slot consists of a 1-byte tag and an 8-byte cell, which are kept in separate arrays. The tag holds
+// 8 bits of the hash. The cell holds the upper 42 bits of the hash and the entry's position in the slice.
+// These 42 bits are enough to compute the slot in a larger table, so a table grows in microseconds without
+// reading entries.
 //
 // As in Abseil's Swiss tables, a lookup compares 16 tags at once, so a miss usually touches one cache line.
-// About one miss in 20 matches a tag and also reads the cell. Only a matching cell requires the entry, which
-// may be on disk, and false matches occur in about 2^-20 of lookups in a full slice. Storing tags and cells
-// together, as Folly's F14 does, makes misses two to three times slower because the tags no longer stay in
-// the CPU cache.
+// About one miss in 20 matches a tag and also reads the cell. A lookup reads the entry, which may be on disk,
+// only if the cell matches too. In a full slice, about one lookup in 2^20 matches the cell of a different id.
+// Storing tags and cells together, as Folly's F14 does, makes misses two to three times slower because the
+// tags no longer stay in the CPU cache.
 //
 // One core owns the slice. Disk writes may concurrently read the chunks returned by take_unflushed().
 #pragma once
@@ -37,13 +38,14 @@ namespace esc::dedup {
 // One stored id, in its file layout (little-endian, no padding).
 struct Entry {
   Id id;
-  std::uint32_t offset_delta = 0;  // from the slice's first offset
+  std::uint32_t offset_delta = 0;  // The record's offset minus the slice's first offset.
   std::uint32_t time_delta_ms = 0;
 };
 inline constexpr std::size_t kEntryBytes = 24;
 static_assert(sizeof(Entry) == kEntryBytes);
 
-// Limits the memory of an unsealed slice.
+// The maximum number of entries in a slice. It bounds memory use, because an unsealed slice keeps all its
+// entries in memory.
 inline constexpr std::uint32_t kGenerationEntriesMax = 11U << 16;
 
 // Entries in memory, contiguous as in the file.
@@ -88,7 +90,8 @@ class Generation {
   }
   [[nodiscard]] std::uint64_t memory_bytes() const;
 
-  // Returns false if a new slice is needed because this one is full or a 32-bit delta would be out of range.
+  // Returns true if an entry with this offset and time can be added. Returns false if the slice is full or if
+  // a delta would not fit into its 32-bit field in Entry. The caller must then start a new slice.
   [[nodiscard]] bool accepts(Offset offset, WallMs time) const;
   // Adds an id. If the slice has an expired entry for it, lookups find the new entry from now on.
   void insert(Id id, Offset offset, WallMs time);
@@ -104,8 +107,8 @@ class Generation {
     esc::prefetch(&table.cells[table.home(id.high)]);  // 16 cells span two cache lines
     esc::prefetch(&table.cells[table.home(id.high) + kGroup / 2]);
   }
-  // Calls `try_position(position)` for each candidate entry until a call returns true. Returns whether one
-  // did.
+  // Calls `try_position(position)` for each entry whose index slot matches `id`. Stops and returns true as
+  // soon as a call returns true. Returns false if no call does.
   template <class F>
   bool probe(Id id, F&& try_position) const {
     const Table& table = table_of(id);
@@ -154,7 +157,7 @@ class Generation {
     std::unique_ptr<std::uint8_t[]> tags;
     std::unique_ptr<std::uint64_t[]> cells;
     std::uint32_t used = 0;
-    unsigned bits = 0;  // 2^bits groups
+    unsigned bits = 0;  // The table has 2^bits groups of kGroup slots each.
 
     [[nodiscard]] std::size_t size() const { return cells == nullptr ? 0 : kGroup << bits; }
     [[nodiscard]] std::size_t home(std::uint64_t high) const {
@@ -193,7 +196,7 @@ class Generation {
   std::uint32_t count_ = 0;
   std::array<Table, 1 << kTableBits> tables_;
   std::vector<std::shared_ptr<EntryChunk>> chunks_;
-  std::uint32_t summed_ = 0;  // entries in crc_
+  std::uint32_t summed_ = 0;  // The number of entries that crc_ covers.
   std::uint32_t crc_ = 0;
   std::uint32_t flushed_ = 0;
 };

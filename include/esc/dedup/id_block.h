@@ -1,6 +1,7 @@
 // The trailer that follows a record batch in its WAL entry if the topic uses deduplication. It holds each
-// record's hashed event id and the leader's window limits. Followers and WAL replay can therefore build the
-// same state without decompressing the batch or looking up topic settings.
+// record's hashed event id and the time and size limits of the deduplication window that the leader used.
+// Followers and WAL replay can therefore build the same state without decompressing the batch or looking up
+// topic settings.
 //
 //   body := batch, zero padding to a multiple of 8, Id[records], window_ms i64, bytes_max u64
 //

@@ -3,9 +3,9 @@
 // (class Generation). The newest slice is in memory. Older slices are in files and keep only their index in
 // memory.
 //
-// Time and limits come from the committed Raft log entries, so every replica has identical slices and files.
-// An id expires exactly `window_ms` after its record, unless `bytes_max` forces the oldest slices out
-// earlier.
+// The window's current time and its Limits come from the committed Raft log entries, so every replica has
+// identical slices and files. An id expires exactly `window_ms` after the log time at which it was inserted.
+// If the window exceeds `bytes_max`, the oldest slices are removed earlier.
 //
 // The window performs no I/O. Lookups get on-disk entries from an EntrySource. The owner writes the data from
 // take_unflushed() and deletes the files listed by take_forgotten().
@@ -60,8 +60,9 @@ class Window {
   void prefetch(Id id) const {
     for (const auto& generation : generations_) generation->prefetch(id);
   }
-  // Looks up an id at time `now`, adjusted by log_time_after(). Returns `unknown` if `source` has not read a
-  // needed entry yet, in which case the caller retries later.
+  // Looks up an id and ignores expired entries. Expiry is evaluated at the log time that a Raft log entry
+  // with the timestamp `now` would have (see base/log_time.h). Returns `unknown` if `source` has not yet read
+  // a needed entry from disk. The caller then retries later.
   [[nodiscard]] Found find(Id id, WallMs now, const Limits& limits, EntrySource& source) const;
 
   // --- commit, on every replica ----------------------------------------------------------------
@@ -84,8 +85,9 @@ class Window {
   [[nodiscard]] std::uint64_t expired() const { return expired_; }  // number of ids removed by window_ms
   [[nodiscard]] std::uint64_t evicted() const { return evicted_; }  // number removed early by bytes_max
 
-  // Returns the entries not yet in files and marks them as flushed. The caller must make them durable before
-  // the output of save(). drop_flushed() then frees the entries of all but the newest slice.
+  // Returns the entries that are not yet in files and marks them as flushed. The caller must make these
+  // entries durable before it stores the metadata from save(), which refers to them. Afterward,
+  // drop_flushed() frees the entries of all slices except the newest.
   [[nodiscard]] std::vector<Unflushed> take_unflushed();
   void drop_flushed();
   // Returns the serial numbers of the slices removed since the last call.
@@ -95,7 +97,8 @@ class Window {
 
   // Appends the window's metadata, without the ids, to `out`. Call take_unflushed() first.
   void save(std::vector<std::byte>& out) const;
-  // Loads saved metadata into an empty window. Then pass the contents of each of files() to load_entries().
+  // Loads saved metadata into an empty window. The caller must then read each file that files() lists and
+  // pass its contents to load_entries().
   [[nodiscard]] Status load(ByteView state);
   struct File {
     std::uint64_t generation = 0;
@@ -107,7 +110,8 @@ class Window {
   void load_entries(std::uint64_t generation, ByteView bytes);
   // Finishes loading a slice. Returns false if its entry count or CRC differs from the saved metadata.
   [[nodiscard]] bool finish_loading(std::uint64_t generation);
-  // Returns the files listed in saved metadata, such as another node's, without loading them.
+  // Returns the files that the saved metadata `state` lists, without loading them. The metadata may come from
+  // another node.
   [[nodiscard]] static Result<std::vector<File>> files_of(ByteView state);
 
  private:
@@ -124,7 +128,8 @@ class Window {
   std::uint64_t expired_ = 0;
   std::uint64_t evicted_ = 0;
   std::vector<std::uint64_t> forgotten_;
-  std::vector<File> files_;  // while loading
+  // The files that the saved metadata lists. This member is used only during loading.
+  std::vector<File> files_;
 };
 
 }  // namespace esc::dedup

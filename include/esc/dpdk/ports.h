@@ -11,8 +11,8 @@
 
 namespace esc::dpdk {
 
-// Checks whether this process can use the device, without changing it. `device` is a PCI address or the name
-// of a kernel interface, which DPDK accesses through a packet socket.
+// Checks whether this process can use the network device. The check does not modify the device. `device` is a
+// PCI address or the name of a kernel interface. DPDK accesses a kernel interface through a packet socket.
 [[nodiscard]] Status may_open_ports(const std::string& device);
 // Initializes DPDK and opens the ports. Call it at most once per process. DPDK's own threads run on `cpus`.
 // If the device has too few queues or cannot steer datagrams to them, the function returns fewer ports than

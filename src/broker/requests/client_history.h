@@ -1,7 +1,7 @@
 // A bounded table of clients and their connections, for DescribeClients.
 //
-// A full table drops the least recently active entry of the host that has the most entries. So a host that
-// makes up a client id for each connection cannot displace the other hosts.
+// A full table drops the least recently active entry of the host that has the most entries. A host that uses
+// a new client id for each connection therefore displaces its own entries, and not those of other hosts.
 //
 // Threading: one core. Memory: at most 1 KiB for each entry.
 #pragma once

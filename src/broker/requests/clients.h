@@ -26,14 +26,15 @@ class Clients {
   void forget(Connection& connection);  // called by a connection once it is fully closed
   [[nodiscard]] std::size_t count() const { return open_; }
   [[nodiscard]] std::map<std::string, std::size_t> count_by_host();
-  // Returns a summary of the open and closed connections of kafka.listen.
+  // Returns a summary of the open and closed connections that were accepted on the kafka.listen address.
   [[nodiscard]] ClientHistory history();
   void close_all();
-  // Ends all throttling and makes delayed requests respond now.
+  // Ends the throttling of all connections and completes their delayed requests immediately.
   void hurry();
-  // Records that a user has changed, for close_outdated_sessions().
+  // Notes that a user account was modified or deleted. The next close_outdated_sessions() then checks all
+  // connections.
   void users_changed() { users_changed_ = true; }
-  // Closes the connections whose user has changed since they authenticated.
+  // Closes each connection whose user account was modified or deleted after the client authenticated.
   void close_outdated_sessions();
   // Rechecks all connections after the idle timeout setting has changed.
   void watch_idle();

@@ -1,10 +1,11 @@
 // One Kafka client connection. It splits the byte stream into frames (size-prefixed requests) and sends the
 // responses in request order.
 //
-// A request within one receive buffer is used in place. A request that spans buffers is assembled in a pool
-// buffer that grows when the data arrives, so a large size prefix alone costs little. A large Produce request
-// is streamed instead (produce_stream.h). The connection stops reading when it has too many pending requests
-// or no memory, and TCP flow control then slows the client.
+// A request that lies entirely in one receive buffer is processed there without a copy. A request that spans
+// buffers is assembled in a pool buffer that grows as the data arrives. A client that sends only a large size
+// prefix therefore occupies little memory. A large Produce request is streamed instead (produce_stream.h).
+// The connection stops reading when it has too many pending requests or no memory, and TCP flow control then
+// slows the client.
 #pragma once
 
 #include <array>
@@ -54,7 +55,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void delay_responses(Nanos until);
   // Ends hold() and delay_responses() early. Returns false if no hold() was in effect.
   bool let_go();
-  // Makes delayed requests, or only delayed fetches, respond now.
+  // Completes the delayed requests immediately. If `fetches_only` is true, only Fetch requests are affected.
   void hurry(bool fetches_only = false);
   // Closes the connection if it is idle, and otherwise schedules the next check.
   void watch_idle();
@@ -73,8 +74,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
       note_first_request(client_id.value_or(""));
   }
   void note_software(std::string_view name, std::string_view version);
-  // Adds this connection to `history` if it belongs to kafka.listen and has sent a request. The nodes'
-  // internal clients are omitted.
+  // Adds this connection to `history`, provided that the client connected to kafka.listen and has sent a
+  // request. The nodes' internal clients are omitted.
   void add_to(ClientHistory& history, bool is_open) const;
   // Returns true if `request` is the oldest pending request of this connection.
   [[nodiscard]] bool is_first(const Request& request) { return &requests_.front() == &request; }
@@ -84,16 +85,19 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   FetchSession* fetch_session = nullptr;
   // The quotas that apply to the client, or null if they have not been looked up.
   std::unique_ptr<ClientQuotas> quotas;
-  // The time since which the client's lookups have found no leader, or 0. See redirect.h.
+  // The time of the client's first unsuccessful attempt to find a leader, or 0 if there is no such attempt.
+  // If the attempts keep failing, the node disconnects the client (see redirect.h).
   Nanos search_since = 0;
   // True if the client identified itself as librdkafka in ApiVersions. See redirect.h.
   bool is_librdkafka = false;
 
-  // Returns the memory that is held until the client sends or reads more, for eviction decisions. Input
-  // buffers do not count while the connection itself waits for memory.
+  // Returns the number of buffer bytes that cannot be freed until the client sends or reads more data. Under
+  // memory pressure, the Clients class uses this number to choose connections to close. Input buffers do not
+  // count while the connection itself waits for memory.
   [[nodiscard]] std::size_t held_bytes() const;
   [[nodiscard]] bool sending() const { return sending_; }
-  // Returns when the client last made progress. Queries the kernel if a send is in flight.
+  // Returns the time at which the client last sent or accepted data. During a send, the function queries the
+  // kernel for newly acknowledged bytes.
   [[nodiscard]] Nanos last_progress(Nanos now);
   // Returns true if earlier responses are still in the socket's send buffer.
   [[nodiscard]] bool is_behind() const { return context_.env().net.unsent_bytes(id_) > 0; }
@@ -139,7 +143,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   Authentication login_;
   std::unique_ptr<ClientHistory::Labels> labels_;  // null if ClientHistory omits this connection
   bool has_sent_request_ = false;
-  bool may_show_certificate_ = false;  // check for a client certificate when the first data arrives
+  // True if the connection must check for a client certificate when the first data arrives.
+  bool may_show_certificate_ = false;
   MemoryWaiter memory_waiter_;
   IntrusiveList<Request> requests_;  // pending requests, oldest first
   std::uint32_t request_count_ = 0;
@@ -147,8 +152,9 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
 
   std::array<std::byte, 6> prefix_{};  // the size prefix and, for a large request, the API key
   std::uint32_t prefix_bytes_ = 0;
-  std::uint32_t frame_bytes_ = 0;    // size of the frame being received, or 0 between frames
-  std::uint32_t lead_bytes_ = 0;     // bytes of the frame that were read into prefix_
+  std::uint32_t frame_bytes_ = 0;  // size of the frame being received, or 0 between frames
+  // The number of bytes in prefix_ that follow the size prefix and thus belong to the request itself.
+  std::uint32_t lead_bytes_ = 0;
   bool streamed_ = false;            // the frame is a large Produce request
   ProduceStream* stream_ = nullptr;  // consumes a streamed frame; null until it starts
   ByteSpan partial_;                 // pool buffer in which a request is assembled

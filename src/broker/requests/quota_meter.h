@@ -1,5 +1,6 @@
-// A token bucket that measures how far a client exceeds a rate. Usage is converted to time (amount / rate),
-// and the only state is the time at which all usage so far is paid off. The time left until then is the debt.
+// A token bucket that measures how far a client exceeds a rate. The meter converts each use to a duration
+// (amount / rate). For example, 3 MB at 1 MB/s costs 3 seconds. The only state is the point in time at which
+// all these durations will have elapsed. The interval from now until that point is called the debt.
 //
 // Kafka instead averages over eleven one-second windows. The long-run throttling is the same, but the bucket
 // needs only one number, allows no eleven-second burst, and can add the usage of several cores in any order.
@@ -18,7 +19,7 @@ class QuotaMeter {
   // The largest debt that a meter records, which is one year. The bound only prevents arithmetic overflow.
   static constexpr Nanos kDebtMax = kSecond * 3600 * 24 * 365;
 
-  // After an idle period, a client may use `burst` worth of its rate at once.
+  // After an idle period, a client may use the amount `burst` * rate at once without being throttled.
   explicit QuotaMeter(Nanos burst) : burst_(burst), paid_at_(-burst) {}
 
   // Returns the time that `amount` takes at `rate`, which must be positive.

@@ -5,11 +5,12 @@
 //   hold_up()    pauses reading from the client and returns the throttle time for the response
 //
 // A client's debt is the time that it must wait to be within its quota again (quota_meter.h). Reconnecting
-// does not clear it. The node delays the first response on a connection that starts in debt, and rejects
-// requests while the debt exceeds kBacklogMax.
+// does not clear it. If a client opens a connection while it has a debt, the node delays the first response.
+// While the debt exceeds kBacklogMax, the node rejects Produce requests that expect a response.
 //
 // Each core meters its own connections and reports the usage to the other cores ten times a second, so a
-// quota covers the whole node. Any excess between reports is charged afterwards.
+// quota covers the whole node. A client can exceed its quota between two reports, but the next report adds
+// the excess to its debt.
 //
 // Threading: one core. If the cluster has no quotas, each step costs one comparison.
 #pragma once
@@ -31,8 +32,9 @@ namespace esc::broker {
 
 class Connection;
 
-// One entity's usage of one quota, as reported between cores. The entity has the client's actual names, even
-// if a default quota applies.
+// One entity's usage of one quota, as one core reports it to the others. An entity is a user, a client id,
+// both, or an IP address. `of.who` always names the actual client, even if the limit comes from a default
+// quota.
 struct QuotaUse {
   struct Of {
     QuotaKind kind{};
@@ -86,9 +88,9 @@ class Quotas {
   void use(const Connection* client, QuotaKind kind, double amount) {
     if (any()) count(client, kind, amount);
   }
-  // Charges a Produce request. If it returns false, the caller must drop the request and close the
-  // connection. The client then resends all pending requests in order, which it would not do after an error
-  // code.
+  // Charges a Produce request to the client's quota. Returns false if the debt is too large to accept the
+  // request. The caller must then drop the request and close the connection. A disconnect makes the client
+  // resend all pending requests in order, whereas an error code would not.
   [[nodiscard]] bool admit_produce(Connection* client, std::uint32_t bytes, bool has_response) {
     return !any() || count_produce(client, bytes, has_response);
   }
@@ -98,8 +100,8 @@ class Quotas {
   [[nodiscard]] std::uint32_t fetch_bytes_max(const Connection* client) const;
   // Throttles the connection if it is in debt, and returns throttle_time_ms for the response.
   std::int32_t hold_up(Connection* client, wire::ApiKey api);
-  // Applies the connection rate quota to a new connection. Returns 0 to accept it, and otherwise the delay
-  // before closing it.
+  // Applies the connection rate quota to a new connection. Returns 0 if the connection is accepted. Otherwise
+  // returns how long the caller must wait before it closes the connection.
   [[nodiscard]] Nanos reject_connection(const std::string& host);
 
   // Adds usage reported by another core.
@@ -112,7 +114,7 @@ class Quotas {
   void charge(const std::shared_ptr<SharedMeter>& meter, Nanos price);
   [[nodiscard]] std::unique_ptr<ClientQuotas> find(const ClientIdentity& client, std::string_view client_id);
   [[nodiscard]] const std::shared_ptr<SharedMeter>& meter_of(QuotaUse::Of of);
-  // Returns meter_of(of) after updating its rate.
+  // Returns the meter for the entity and quota kind in `of`, after setting the meter's rate to `rate`.
   [[nodiscard]] const std::shared_ptr<SharedMeter>& meter_at(QuotaUse::Of of, double rate);
   void notify();
 

@@ -1,11 +1,13 @@
 // The dynamic settings of nodes and consumer groups. They are stored in the catalog, the metadata that Raft
 // group 0 replicates. A per-node value overrides a cluster-wide value, which overrides the configuration
-// file. The exception is kafka.authorization, which is never weaker than in the file.
+// file. The exception is kafka.authorization, whose dynamic value is ignored if it is less strict than the
+// value in the file.
 //
 // Node settings use Kafka's names, or the key of the configuration file if Kafka has no equivalent. They
 // include the topic defaults (TopicKey::node_name in topic_keys.h).
 //
-// In this file, `of_file` is the options from the configuration file, without dynamic settings.
+// In the functions below, the parameter `of_file` holds the options from the configuration file, without
+// dynamic settings.
 #pragma once
 
 #include <cstdint>
@@ -39,11 +41,13 @@ inline constexpr std::string_view kAuthorizationKey = "kafka.rights";
 // The stored name of kafka.when_isolated, which controls whether an isolated node keeps using possibly stale
 // users and ACLs.
 inline constexpr std::string_view kCutOffKey = "kafka.cut_off";
-// Returns true for the authorization settings, which are cluster-wide and only administrators may change.
+// Returns true for kafka.authorization and kafka.when_isolated. These two authorization settings apply to the
+// whole cluster, and only administrators may change them.
 [[nodiscard]] constexpr bool is_about_access(std::string_view key) {
   return key == kAuthorizationKey || key == kCutOffKey;
 }
-// Fails if the configuration file overrides this dynamic value.
+// Fails if `value` would make kafka.authorization less strict than the configuration file does. All other
+// settings pass this check.
 [[nodiscard]] Status check_against_file(const BrokerOptions& of_file, std::string_view name,
                                         std::string_view value);
 // Returns the dynamic node settings, sorted by name.
@@ -63,13 +67,15 @@ inline constexpr std::string_view kCutOffKey = "kafka.cut_off";
 // Updates `options` to the values of the file, overridden by the dynamic settings for this node.
 void take_settings(const BrokerOptions& of_file, const replica::Catalog& catalog, BrokerOptions& options);
 
-// Logs each dynamic setting for this node that is not yet in `told`, and then updates `told`.
+// Writes this node's new and changed dynamic settings to the server log. `told` holds the settings as of the
+// previous call, and the function updates it.
 void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const replica::Catalog& catalog,
                   replica::Settings& told);
 
-// Returns the settings after applying `changes`. `replaces_all` first discards the existing settings, except
-// for the authorization settings, so that a tool unaware of them cannot disable authorization. An error
-// message lists the accepted values or explains where to set the key.
+// Returns the settings after applying `changes`. If `replaces_all` is true, the existing settings are
+// discarded first. The authorization settings are kept even then, so that a tool that does not know them
+// cannot disable authorization by omitting them. An error message lists the accepted values or explains where
+// to set the key.
 [[nodiscard]] Result<replica::Settings> change_node_settings(const BrokerOptions& of_file,
                                                              const replica::Settings& before,
                                                              const std::vector<ConfigChange>& changes,

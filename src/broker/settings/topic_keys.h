@@ -42,7 +42,9 @@ struct KeptRule {
   std::int64_t min = 0;
   std::int64_t max = 0;
 };
-struct FixedRule {  // accepts only the value that describes this server's behavior
+// A key for behavior that is not configurable in this server. Only `value` is accepted, and `why` gives the
+// reason.
+struct FixedRule {
   std::string_view value;
   std::string_view why;
 };
@@ -78,8 +80,8 @@ struct TopicKey {
 // the current override, or null to start from `defaults`.
 [[nodiscard]] Result<std::string> changed_value(const TopicKey& key, const TopicSettings& defaults,
                                                 const std::string* before, const ConfigChange& change);
-// Returns the effective value. For a key with a KeptRule, `kept` is the stored override, or null if there is
-// none.
+// Returns the effective value of `key` as text. A key with a KeptRule has no field in `settings`. For such a
+// key, pass the value that is set on the topic as `kept`, or null if none is set.
 [[nodiscard]] std::string value_of(const TopicKey& key, const TopicSettings& settings,
                                    const std::string* kept);
 

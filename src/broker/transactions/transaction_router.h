@@ -1,6 +1,6 @@
-// Routes transaction messages to the leader of their destination Raft group. A message goes to the local core
-// that owns the Raft group, and from there over the peer link to the leader. Undeliverable messages are
-// dropped, and their senders retry.
+// Routes transaction messages to the leader of their destination Raft group. On each node, one core owns a
+// given Raft group. A message first goes to that core of this node. If another node is the leader, that core
+// forwards the message over the peer link. Undeliverable messages are dropped, and their senders retry.
 //
 // Threading: one core.
 #pragma once
@@ -17,7 +17,8 @@ class TransactionRouter {
  public:
   explicit TransactionRouter(CoreContext& context) : context_(context), waiting_(context.options().groups) {}
 
-  // Queues a message for a Raft group that another core owns or another node leads. do_work() sends it.
+  // Queues a message that this core cannot deliver directly, because the destination Raft group belongs to
+  // another core or has its leader on another node. do_work() sends the queued messages.
   void send(txn::Message message);
   std::uint32_t do_work();
   // Decodes a payload received from a peer. Returns no messages if it is malformed.

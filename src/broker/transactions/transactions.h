@@ -40,8 +40,8 @@ class Transactions {
   Transactions(CoreContext& context, Coordinators& groups, obs::Scope& metrics);
 
   void begin(TransactionCall& call);
-  // Returns NONE if this node coordinates the Raft group's transactional ids, and otherwise the error for
-  // clients.
+  // Returns NONE if this node coordinates the transactional ids that map to the Raft group. Otherwise returns
+  // the error code to send to the client.
   [[nodiscard]] wire::ErrorCode check(RaftGroupId group);
   // Returns the Raft group's coordinator. On a follower it has only the committed state.
   [[nodiscard]] txn::Coordinator& of(RaftGroupId group) { return machine(group).coordinator; }
@@ -72,8 +72,8 @@ class Transactions {
     txn::Coordinator coordinator;
   };
   [[nodiscard]] Machine& machine(RaftGroupId group);
-  // Passes the time and any leadership change to the coordinator. Returns true if this node is the
-  // coordinator.
+  // Passes the current time and any leadership change to `machine.coordinator`. Returns true if this node is
+  // now the active transaction coordinator for the Raft group.
   bool follow(Machine& machine);
   // Appends pending commands to the Raft log and sends pending messages and responses.
   std::uint32_t flush(Machine& machine);
@@ -83,7 +83,8 @@ class Transactions {
   Coordinators& groups_;
   TransactionRouter transaction_router_;
   TransactionMetrics metrics_;
-  std::vector<std::unique_ptr<Machine>> machines_;  // by Raft group; null until the group is known here
+  // The coordinators, indexed by Raft group. An element is null until this core knows that Raft group.
+  std::vector<std::unique_ptr<Machine>> machines_;
 };
 
 }  // namespace esc::broker

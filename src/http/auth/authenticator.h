@@ -1,7 +1,8 @@
 // Authenticates an HTTP request by its session cookie, its password or its bearer token.
 //
-// The broker verifies passwords, so it counts and logs failures as it does for Kafka clients. A verified
-// password is cached until the user is modified. Threading: the HTTP server's thread.
+// This class sends passwords to the broker for verification. The broker therefore counts and logs failed HTTP
+// logins in the same way as those of Kafka clients. A verified password is cached until the user is modified.
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <chrono>
@@ -28,7 +29,8 @@ class HttpAuthenticator {
  public:
   static constexpr std::size_t kChecksMax = 16;  // concurrent password checks; further ones wait in a queue
 
-  // `nodes` is a Kafka client with the node's own identity. It and `options` must outlive this object.
+  // `nodes` is a Kafka client with the node's own identity. Both `nodes` and `options` must outlive this
+  // object. `key` signs the sessions.
   HttpAuthenticator(const SiteOptions& options, Kafka& nodes, std::string key);
   HttpAuthenticator(const HttpAuthenticator&) = delete;
   HttpAuthenticator& operator=(const HttpAuthenticator&) = delete;
@@ -53,8 +55,8 @@ class HttpAuthenticator {
   // the others through the catalog (the replicated cluster metadata).
   [[nodiscard]] Task<Outcome<void>> log_out(const ops::HttpRequest& request);
   [[nodiscard]] const Sessions& sessions() const { return sessions_; }
-  // Returns a session that identifies the user to another node for one minute, or an empty string if the user
-  // is anonymous.
+  // Returns a signed session that is valid for one minute. This node attaches it to a relayed request, so
+  // that the receiving node can identify the user. Returns an empty string if the user is anonymous.
   [[nodiscard]] std::string pass_for(const AuthenticatedUser& visitor) const;
 
  private:
@@ -69,11 +71,13 @@ class HttpAuthenticator {
     [[nodiscard]] bool has_ended(const AuthenticatedUser& visitor) const;
   };
 
-  // Returns the user's state from this node's broker, and caches it for one second. While the broker does not
-  // respond, an older entry applies. `is_local` is false for a user that a token has authenticated.
+  // Returns the user's state from this node's broker, and caches it for one second. If the broker does not
+  // respond, the function returns the cached entry regardless of its age. `is_local` is true for a user that
+  // is stored in the catalog, and false for a user that authenticates with a token.
   [[nodiscard]] Task<Outcome<Known>> look_up(std::string user, bool is_local);
   [[nodiscard]] Proof proof_of(const ops::HttpRequest& request) const;
-  // Returns the user of a validated token. Fails if the name is invalid or belongs to a local user.
+  // Returns the user that a validated token names. Fails if the user name is invalid or if a local user has
+  // the same name.
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> visitor_of(const Outcome<auth::Token>& token);
   // Calls visitor_of(), and reports a failure to the broker.
   [[nodiscard]] Task<Outcome<AuthenticatedUser>> admit(const ops::HttpRequest& request,
@@ -92,18 +96,20 @@ class HttpAuthenticator {
   Kafka& nodes_;
   const Sessions sessions_;
   const std::string password_key_;  // the key for Known::password; differs in each process
-  // Maps each issuer (the iss claim) to a hash of the settings that define its users. Sessions end when that
-  // hash changes.
+  // Maps each token issuer (the iss claim) to its id. The id is a hash of the settings that determine how the
+  // issuer's tokens map to users and user groups. A change of these settings therefore invalidates the
+  // sessions of those users.
   std::map<std::string, std::string> issuer_ids_;
   std::map<std::string, Known> known_;  // the cache of local users, which are stored in the catalog
-  // The cache of users that authenticate with tokens. Forged sessions can fill it with arbitrary names, so it
-  // is separate from known_ and cannot evict local users.
+  // The cache of users that authenticate with tokens. A user is looked up before the session's signature can
+  // be verified, so forged sessions can fill this cache with arbitrary names. The cache is separate from
+  // known_ so that such names cannot evict local users.
   std::map<std::string, Known> known_by_token_;
   // The sessions that were logged out on this node, identified by expiry time and user. The node needs its
   // own list, because the catalog stores a logout only after a delay, and not at all below feature level 4.
   std::set<std::pair<WallMs, std::string>> ended_here_;
-  // The start time of the latest session. The expiry time identifies a session, so a second login in the same
-  // millisecond gets the following millisecond as its start time.
+  // The start time of the latest session. Sessions are identified by their expiry times, which must therefore
+  // differ. If two logins occur in the same millisecond, the second session starts one millisecond later.
   WallMs last_login_ = 0;
   async::Semaphore checks_;
 };

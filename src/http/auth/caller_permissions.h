@@ -10,8 +10,9 @@ namespace esc::http {
 
 class Services;
 
-// Reads the caller's permissions from this node's broker. While the broker does not respond, the previous
-// result applies, so that operators can still monitor the node. Never returns null.
+// Reads the caller's permissions from this node's broker. While the broker does not respond, the function
+// returns the permissions that it last read, so that operators can still monitor the node. Never returns
+// null.
 [[nodiscard]] Task<std::shared_ptr<const monitor::Permissions>> permissions_of(Services& services);
 
 }  // namespace esc::http

@@ -1,6 +1,6 @@
-// Determines the client IP address that ACLs see for an HTTP request. This is normally the TCP peer's
-// address. A node that relays a request adds the original address, signed with a key derived from the cluster
-// secret. X-Forwarded-For and Forwarded are ignored, because any client can send them.
+// Determines the client IP address against which the ACLs for an HTTP request are checked. This is normally
+// the TCP peer's address. A node that relays a request adds the original address, signed with a key derived
+// from the cluster secret. X-Forwarded-For and Forwarded are ignored, because any client can send them.
 #pragma once
 
 #include <string>
@@ -24,7 +24,9 @@ class ClientAddresses {
 
   // Returns the value of kClientField for a relayed request. `user` is empty if the client is anonymous.
   [[nodiscard]] std::string sign(std::string_view user, std::string_view host, WallMs now) const;
-  // Returns the address in the form that ACLs use.
+  // Returns the client's address in the form that ACLs use. The address comes from the kClientField header if
+  // that is valid, and otherwise from the TCP connection. An invalid or expired header is an error unless the
+  // client is anonymous.
   [[nodiscard]] Outcome<std::string> of(const ops::HttpRequest& request, std::string_view user,
                                         WallMs now) const;
 

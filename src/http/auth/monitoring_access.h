@@ -1,4 +1,4 @@
-// Authorizes access to the cluster-wide measurements of this node.
+// Authorizes access to the monitoring data that this node collects about the whole cluster.
 #pragma once
 
 #include "../call.h"
@@ -9,7 +9,8 @@ namespace esc::http {
 // Returns true if the caller has the Describe permission on the cluster. While no broker responds, the
 // previous result applies, so that operators can still monitor a failing cluster.
 [[nodiscard]] Task<bool> may_watch(Call& call);
-// Like may_watch(), for a request that cannot be served without the permission. The broker records a denial.
+// Checks the same permission as may_watch(), but returns an error if the caller lacks it. The broker then
+// records the denial. Use this function for requests that cannot be served without the permission.
 [[nodiscard]] Task<Outcome<void>> require_monitoring_access(Call& call);
 // Returns the error for a denied request. Its message explains how to grant the permission.
 [[nodiscard]] std::unexpected<ApiError> monitoring_denied();

@@ -18,10 +18,13 @@ namespace esc::http {
 // The verified identity of an HTTP client.
 struct AuthenticatedUser {
   std::string user{};  // empty if the client is anonymous
-  // A fingerprint of the user's credentials, from DescribeUsers. Sessions end when it changes.
+  // A fingerprint of the user's credentials, from DescribeUsers. A session's signature covers the
+  // fingerprint, so a change of the credentials invalidates the user's sessions.
   std::string mark{};
-  WallMs until = 0;                   // the time at which the authentication expires
-  std::string issuer{};               // the issuer's id from HttpAuthenticator; empty for a local user
+  WallMs until = 0;  // the time at which the authentication expires
+  // The id that HttpAuthenticator assigns to the issuer of the user's token. It is empty for a local user,
+  // whose credentials the cluster stores itself.
+  std::string issuer{};
   std::vector<std::string> groups{};  // the user groups in the token
 
   [[nodiscard]] bool is_local() const { return issuer.empty(); }
@@ -58,8 +61,8 @@ class Sessions {
   [[nodiscard]] static std::string_view in_field(const ops::HttpRequest& request);
   static constexpr std::string_view kScheme = "Session ";  // in the Authorization header
 
-  // Returns the Set-Cookie headers that replace the request's session, or remove it if `session` is empty.
-  // A session with many groups needs several cookies.
+  // Returns the Set-Cookie headers that replace the request's session, or remove it if `session` is empty. A
+  // session that lists many user groups is too long for one cookie and is split across several.
   [[nodiscard]] std::vector<ops::HttpField> cookie_fields(const ops::HttpRequest& request,
                                                           std::string_view session = {}) const;
 
@@ -76,8 +79,9 @@ class Sessions {
 
   const std::string key_;
   const bool tls_;
-  // The cookie's name without a prefix. It includes the cluster id, because browsers share cookies between
-  // all ports of a host.
+  // The cookie's name without the "__Host-" or "__Secure-" prefix. The name includes the cluster id. Browsers
+  // share cookies between all ports of a host, so two clusters on one host would otherwise overwrite each
+  // other's cookies.
   const std::string cookie_;
 };
 

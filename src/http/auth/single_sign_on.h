@@ -1,8 +1,9 @@
 // The console's OpenID Connect login: the authorization code flow with PKCE (RFC 7636).
 //
-// A node stores nothing about a login in progress, so any node can finish it. The `state` parameter is signed
-// for one browser, issuer and redirect URI. The code verifier and the nonce are HMACs of that state.
-// docs/decisions/0045-single-sign-on.md has the reasons. Threading: the server's thread.
+// A node stores nothing about a login in progress, so any node can finish it. The OAuth `state` parameter
+// carries a signature that binds it to one browser, one issuer (identity provider) and one redirect URI. The
+// code verifier and the nonce are HMACs of that state. docs/decisions/0045-single-sign-on.md has the reasons.
+// Threading: the server's thread.
 #pragma once
 
 #include <memory>
@@ -21,7 +22,7 @@ namespace esc::http {
 struct SsoAttempt {
   oauth::Issuer* issuer = nullptr;
   std::string redirect_uri{};
-  std::string browser{};  // a random value in a cookie
+  std::string browser{};  // A random value that identifies the browser, which stores it in a cookie.
 };
 
 class SingleSignOn {
@@ -29,13 +30,15 @@ class SingleSignOn {
   // `options` and `nodes` outlive this object. All nodes have the same `key`.
   SingleSignOn(const SiteOptions& options, Kafka& nodes, std::string key);
 
-  // Returns the issuers that have a client id.
+  // Returns the issuers that can be used for a console login, which are those configured with an OAuth client
+  // id.
   [[nodiscard]] std::vector<oauth::Issuer*> issuers() const;
   // Returns the URL of the issuer's login page.
   [[nodiscard]] Task<Outcome<std::string>> begin(const SsoAttempt& attempt);
   // Fails unless begin() has recently made this state for the same attempt.
   [[nodiscard]] Outcome<void> check_state(const SsoAttempt& attempt, std::string_view state) const;
-  // Exchanges the code for an ID token and validates it. Requires a checked state.
+  // Exchanges the authorization code for an ID token and validates the token. `state` must have passed
+  // check_state().
   [[nodiscard]] Task<Outcome<auth::Token>> finish(const SsoAttempt& attempt, const std::string& state,
                                                   const std::string& code);
 
@@ -43,7 +46,8 @@ class SingleSignOn {
   [[nodiscard]] std::string derive(std::string_view purpose, std::string_view text) const;
   [[nodiscard]] std::string signed_state(const SsoAttempt& attempt, std::string_view head) const;
   [[nodiscard]] Task<std::shared_ptr<const oauth::Provider>> provider_of(oauth::Issuer& issuer);
-  // Returns the body of a response with status 200.
+  // Sends a request to the issuer and returns the response body. Fails unless the HTTP status is 200.
+  // `endpoint` names the endpoint in error messages.
   [[nodiscard]] Task<Outcome<std::string>> send(std::string_view endpoint, const ops::HttpsCall& call);
 
   const SiteOptions& options_;

@@ -9,14 +9,16 @@
 
 namespace esc::http {
 
-// A request waits this long, and polls this often, while an issuer's thread reads keys or endpoints.
+// A background thread fetches the signing keys and endpoint URLs of a token issuer. An HTTP request that
+// needs them waits for at most kIssuerWait, and checks for the result at intervals of kIssuerPoll.
 inline constexpr Nanos kIssuerWait = 10 * kSecond;
 inline constexpr Nanos kIssuerPoll = 250 * kMillisecond;
 
 using TokenCheck = std::function<Result<auth::Token>()>;
 
-// Repeats `check` while the key of the token `text` is unknown. The status of a failure is 401 if the token
-// is invalid, and 503 if the node cannot get the issuer's keys.
+// Validates the token `text` by calling `check`. If the token's signing key is unknown, waits up to
+// kIssuerWait for new keys from the issuer and calls `check` again. Fails with HTTP status 401 if the token
+// is invalid, and with 503 if the node cannot get the issuer's keys.
 [[nodiscard]] Task<Outcome<auth::Token>> validate_token(Kafka& nodes, oauth::Issuer& issuer,
                                                         std::string_view text, const TokenCheck& check);
 

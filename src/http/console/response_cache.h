@@ -1,5 +1,5 @@
-// Caches the responses that open consoles poll for. Identical requests share one response. A response is
-// cached for 1 to 10 seconds, depending on how long it took to build.
+// Caches the responses to requests that the web console sends periodically. Identical requests share one
+// response. A response is cached for 1 to 10 seconds, depending on how long it took to build.
 #pragma once
 
 #include <chrono>

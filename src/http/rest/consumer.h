@@ -47,8 +47,9 @@ class Consumer {
   [[nodiscard]] const async_client::Caller& caller() const { return kafka_->caller(); }
   // True if a caller with these permissions may read the instance's consumer group and topics.
   [[nodiscard]] bool is_readable_with(const monitor::Permissions& permissions) const;
-  // Switches to the caller of `kafka`, and drops the records that were fetched for another one. No other call
-  // may be in progress.
+  // Makes the instance send its requests through `kafka` if that client has a different user or client
+  // address. The prefetched records are then dropped, because they were authorized for the previous caller.
+  // No other call on this instance may be in progress.
   void use(const std::shared_ptr<Kafka>& kafka);
 
   // Joins the consumer group, replacing any earlier subscription or manual assignment. Fails if the
@@ -60,14 +61,15 @@ class Consumer {
 
   // Sets the offsets from which next() reads.
   [[nodiscard]] Task<void> seek(const async_client::Offsets& offsets);
-  // Drops the prefetched records unless the ACLs still allow reading them. next() then fetches them again.
+  // Checks that the ACLs still allow reading the prefetched records. If they do not, drops the records, so
+  // that next() has to request them from the broker again.
   [[nodiscard]] Task<void> authorize_prefetched();
   // Returns the next records. The call implies that the client has processed the records delivered before.
   [[nodiscard]] Task<Outcome<std::vector<async_client::ReadRecord>>> next(Nanos at_most,
                                                                           std::size_t bytes_max);
-  // Registers `records`, a prefix of the last result of next(), as being sent to the client. The positions
-  // advance past them only if `delivery` confirms their receipt. A later next() returns all other records
-  // again.
+  // Notes that `records` are being sent to the client. They must be a prefix of the last result of next().
+  // The read positions advance past them only if `delivery` confirms their receipt. A later next() again
+  // returns every record that was not sent or not confirmed.
   void give(std::span<const async_client::ReadRecord> records, std::shared_ptr<Delivery> delivery);
   // Commits `offsets`, or the current positions if it is null. Returns the committed offsets.
   [[nodiscard]] Task<Outcome<async_client::Offsets>> commit(const async_client::Offsets* offsets = nullptr);
@@ -97,7 +99,8 @@ class Consumer {
   async_client::Offsets positions_;        // the next offset to deliver in each partition
   std::shared_ptr<Delivery> delivery_;     // tracks the last response with records
   async_client::Offsets behind_delivery_;  // the positions that apply once delivery_ is confirmed
-  std::size_t not_delivered_ = 0;          // records that next() returned but give() did not receive
+  // The number of records that next() has returned and that were not passed to give().
+  std::size_t not_delivered_ = 0;
   bool interrupted_ = false;
   std::unique_ptr<async_client::Feed> feed_;
   std::uint64_t feed_version_ = 0;  // the assignment version for which feed_ was created

@@ -1,8 +1,8 @@
 // Sends an HTTP response and determines whether the client has received all of it. REST consumers use this to
 // commit only delivered records.
 //
-// Each delivery ends its connection. If a client closes a socket that has unread data, its kernel sends a TCP
-// reset instead of a FIN. A FIN therefore confirms that the client has read the response.
+// The connection is closed after each such response. If a client closes a socket that has unread data, its
+// kernel sends a TCP reset instead of a FIN. A FIN therefore confirms that the client has read the response.
 //
 // Threading: the HTTP server's thread.
 #pragma once

@@ -19,16 +19,20 @@ namespace esc::http {
 class DuplexExchange {
  public:
   static constexpr std::size_t kObjectBytesMax = 2 * kMiB;
-  static constexpr std::size_t kResponseBytesMax = 4 * kMiB;  // buffered for a client that is not reading yet
+  // The limit on response data that is buffered for a client that is not reading yet. Above the limit, say()
+  // waits.
+  static constexpr std::size_t kResponseBytesMax = 4 * kMiB;
 
   DuplexExchange(Kafka& kafka, ops::HttpExchange& exchange);
   DuplexExchange(const DuplexExchange&) = delete;
   DuplexExchange& operator=(const DuplexExchange&) = delete;
 
-  // Waits for at least one object and returns the text of all that have arrived, or an empty string at the
-  // end of the body. An object that is too long causes an error and ends the input.
+  // Waits until at least one complete JSON object has arrived, and returns the text of all complete objects.
+  // Returns an empty string at the end of the body. An object that exceeds kObjectBytesMax causes an error
+  // and ends the input.
   [[nodiscard]] Task<Outcome<std::string>> hear();
-  // Returns true if the request body ends within a short wait, so that the response need not be streamed.
+  // Waits briefly for the end of the request body and returns true if the body has ended. In that case the
+  // response does not have to be streamed.
   [[nodiscard]] Task<bool> is_over();
   // Sends the response headers. Call it before say().
   [[nodiscard]] Task<void> begin();
@@ -52,8 +56,8 @@ class DuplexExchange {
   bool rejects_ = false;    // true if further input is rejected
   bool gone_ = false;       // true if the client has disconnected
   bool writing_ = false;
-  async::Alarm heard_;  // rung when an object arrives or the input ends
-  async::Alarm said_;   // rung when a write or discard() completes
+  async::Alarm heard_;  // Signaled when an object arrives or the input ends.
+  async::Alarm said_;   // Signaled when a write or discard() completes.
   Tasks reading_;
   Tasks writing_now_;
 };
