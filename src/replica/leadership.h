@@ -1,8 +1,8 @@
-// Handles leadership changes. The leader transfers leadership to the preferred leader, and also gives it up
-// when its disk is full.
+// Handles leadership changes of a Raft group. A leader transfers leadership when another node is the
+// preferred leader, or when its own disk is full.
 //
-// A new leader may assign offsets only after the first entry of its term is committed, because only then has
-// it applied every acknowledged write.
+// A new leader may assign offsets only after the first entry of its term is committed. Before that, the
+// leader may not have applied all acknowledged writes of earlier terms.
 //
 // Threading: the Raft group's CPU core.
 #pragma once
@@ -21,8 +21,8 @@ class Leadership {
 
   void change(const raft::LeadershipChange& change);
   void committed(Index index);
-  // Steps down and discards entries that were not yet proposed. The next leader commits or truncates the
-  // rest.
+  // Steps down and discards the entries that were not yet proposed to raft::Core. Proposed entries stay in
+  // the Raft log, where the next leader commits or truncates them.
   void lose();
 
   // --- leader placement ---
@@ -35,8 +35,9 @@ class Leadership {
   void set_catalog_current(bool current);
   void balance(Nanos now);
   void transfer_ended(bool done);
-  // Updates whether this node may stand for election. A node with a full disk avoids leadership because it
-  // would reject producers. It still leads if no other node can, so that data can be deleted.
+  // Updates whether this node may stand for election. A node with a full disk normally does not, because as
+  // the leader it would have to reject produce requests. If no other node becomes the leader, this node
+  // stands anyway, because deleting data requires a leader.
   void evaluate_fitness(Nanos now);
 
   // --- shutdown ---
@@ -56,9 +57,12 @@ class Leadership {
   NodeId preferred_;  // 0 if no preference is set
   bool hurried_ = false;
   Nanos balance_at_ = 0;
-  Index balance_index_;      // the preferred node must have this entry on disk by balance_at_
-  Nanos balance_pause_ = 0;  // doubles when the preferred node does not take over
-  Nanos full_since_ = 0;     // when the disk became full, or 0 if it is not full
+  // The commit index when the transfer to the preferred node was scheduled. The transfer is canceled unless
+  // that node has this entry on disk at the scheduled time, balance_at_.
+  Index balance_index_;
+  // The backoff before the next transfer to the preferred node. It doubles after each failed transfer.
+  Nanos balance_pause_ = 0;
+  Nanos full_since_ = 0;  // when the disk became full, or 0 if it is not full
 };
 
 }  // namespace esc::replica

@@ -12,12 +12,14 @@ namespace esc::pki {
 
 struct Identity {
   PrivateKey key{};
-  Certificates chain{};       // the key's certificate first; each is followed by its issuer
-  Certificates alternates{};  // other valid certificates of these issuers, such as cross-signed ones
+  // Starts with the key's own certificate. Each certificate is followed by that of its issuer.
+  Certificates chain{};
+  // Other valid certificates of the issuers in `chain`, such as cross-signed certificates.
+  Certificates alternates{};
 };
 
-// Loads a key and builds its chain. The certificates may be in any order. If several match, the first that is
-// valid at `now` is preferred.
+// Loads a private key and builds its certificate chain. The certificates may be in any order. If several
+// certificates fit the same position in the chain, the first one that is valid at `now` is preferred.
 [[nodiscard]] Result<Identity> read_identity(const KeyStore& certificates, const KeyStore& key, WallMs now);
 
 // Checks that the certificate is valid at `now`. The error gives the subject and the date.

@@ -1,4 +1,5 @@
-// Reads certificates and private keys from PEM, DER, PKCS#7 and PKCS#12. The content decides the format.
+// Reads certificates and private keys in the formats PEM, DER, PKCS#7 and PKCS#12. The format is detected
+// from the content.
 #pragma once
 
 #include <memory>
@@ -21,12 +22,13 @@ struct KeyStore {
   std::string name{};  // the path or the setting, for error messages
   std::string bytes{};
   std::string password{};
-  std::string key_password{};      // tried first for private keys
+  std::string key_password{};      // For a private key, this password is tried before `password`.
   std::string password_setting{};  // where the user sets the password, for error messages
   bool operator==(const KeyStore&) const = default;
 };
 
-// Both functions return at least one element, and ignore entries of the other kind.
+// read_certificates() ignores the private keys in the store, and read_private_keys() ignores the
+// certificates. On success, each function returns at least one element.
 [[nodiscard]] Result<Certificates> read_certificates(const KeyStore& store);
 [[nodiscard]] Result<std::vector<PrivateKey>> read_private_keys(const KeyStore& store);
 

@@ -14,9 +14,10 @@ namespace esc::raft {
 
 struct Timeouts {
   Nanos heartbeat_interval = 50 * kMillisecond;
-  // Each election timeout is drawn uniformly from [min, max]. After a message from its leader, a follower
-  // rejects votes and pre-votes for `min` minus half a heartbeat interval (leader stickiness). Pre-votes are
-  // not binding, so they are retried after one or two heartbeat intervals.
+  // Each election timeout is drawn uniformly between these two values. After a message from its leader, a
+  // follower rejects vote and pre-vote requests for a time (leader stickiness). That time is
+  // election_timeout_min minus half a heartbeat interval. A pre-vote changes no node's term, so a node
+  // retries a failed pre-vote after only one or two heartbeat intervals.
   Nanos election_timeout_min = 250 * kMillisecond;
   Nanos election_timeout_max = 400 * kMillisecond;
   // A leader transfers leadership if its disk writes make no progress for this long. 0 disables the check.
@@ -24,14 +25,18 @@ struct Timeouts {
 };
 
 struct Limits {
-  std::uint32_t inflight_messages_max = 64;             // per peer, at most Inflight::kCapacity
-  std::uint64_t inflight_bytes_max = 16 * kMiB;         // per peer
-  std::uint64_t message_bytes_max = 1 * kMiB;           // a larger proposal is sent in its own message
-  std::uint32_t message_entries_max = 4096;             //
-  std::uint64_t behind_message_bytes_max = 256 * kKiB;  // message limit for a peer that is catching up
-  std::uint64_t uncommitted_bytes_max = 64 * kMiB;      // further proposals fail with Errc::busy
-  std::uint64_t promote_lag_entries_max = 1024;         // how far a learner may be behind to be promoted
-  std::uint64_t entry_bytes_estimate = 4 * kKiB;        // for entries whose size is no longer known
+  std::uint32_t inflight_messages_max = 64;      // per peer, at most Inflight::kCapacity
+  std::uint64_t inflight_bytes_max = 16 * kMiB;  // per peer
+  std::uint64_t message_bytes_max = 1 * kMiB;    // a larger proposal is sent in its own message
+  std::uint32_t message_entries_max = 4096;      //
+  // Replaces message_bytes_max for a peer that is catching up.
+  std::uint64_t behind_message_bytes_max = 256 * kKiB;
+  // When this much data is uncommitted, further proposals fail with Errc::busy.
+  std::uint64_t uncommitted_bytes_max = 64 * kMiB;
+  // A learner can be promoted to voter only if it lags by at most this many entries.
+  std::uint64_t promote_lag_entries_max = 1024;
+  // The size assumed for an old entry whose actual size the core no longer tracks.
+  std::uint64_t entry_bytes_estimate = 4 * kKiB;
 };
 
 // Bugs that tests inject to prove that the invariant checkers detect them. Never set in production.
@@ -39,8 +44,8 @@ enum class InjectedBug : std::uint8_t {
   none,
   vote_before_durable,     // replies with a vote that is not on disk yet
   ack_before_durable,      // reports and counts received entries as durable
-  stale_mark_counted,      // accepts completions of an earlier epoch
-  old_term_commit,         // commits entries of earlier terms by counting (Raft figure 8)
+  stale_mark_counted,      // accepts the completion of a write that preceded a log truncation
+  old_term_commit,         // commits entries of earlier terms by counting replicas (Raft figure 8)
   conflict_off_by_one,     // keeps the first conflicting entry of a follower
   vote_without_log_check,  // votes for candidates with a shorter log
   prefix_unchecked,        // appends without looking at prev_term
@@ -72,10 +77,11 @@ struct Restored {
   Index last_index{};               // snapshot_index when the log is empty
   Index commit{};                   // highest known commit index, at least snapshot_index
   Index applied{};                  // at most commit
-  // The configuration at snapshot_index, or the bootstrap configuration. It has no voters if the node has yet
-  // to receive it in a log entry or snapshot.
+  // The membership configuration at snapshot_index, or the bootstrap configuration. The list of voters is
+  // empty if the node has not yet received a configuration in a log entry or snapshot.
   Configuration configuration{};
-  std::span<const ConfigurationEntry> configurations{};  // entries in the log, ascending
+  // The configuration entries in the Raft log, in ascending order of index.
+  std::span<const ConfigurationEntry> configurations{};
 };
 
 }  // namespace esc::raft

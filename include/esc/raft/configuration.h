@@ -48,7 +48,7 @@ struct Configuration {
 };
 
 enum class ChangeKind : std::uint8_t {
-  add_learner,  // a new member starts here; it cannot vote before it has caught up
+  add_learner,  // adds a member as a learner, so that it can catch up before it votes
   promote,      // a learner that has caught up becomes a voter
   remove,       // a voter or a learner leaves
   replace,      // a member with a new incarnation rejoins as a learner
@@ -65,7 +65,8 @@ struct ConfigurationChange {
 // removes a non-member or the last voter, or replaces a member with the same incarnation.
 [[nodiscard]] std::expected<Configuration, Errc> change(const Configuration& from, ConfigurationChange what);
 
-// A configuration and the index of its log entry. The base configuration has the snapshot's index, or 0.
+// A configuration and the index of its log entry. A configuration that comes from a snapshot has the
+// snapshot's index, and the bootstrap configuration has index 0.
 struct ConfigurationEntry {
   Index index{};
   Configuration configuration{};

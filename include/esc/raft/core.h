@@ -67,12 +67,14 @@ class Core {
   // with busy if too much data is uncommitted or a leadership transfer is in progress.
   [[nodiscard]] std::expected<Index, Errc> propose(Proposal proposal, Effects& effects);
 
-  // Appends one configuration entry. Fails with busy if an earlier change or this term's no-op is not
-  // committed yet, or if the learner to promote lags too far.
+  // Appends one configuration entry. Fails with busy until both the previous change and this term's no-op
+  // (the leader's first entry) are committed. Also fails with busy if the change promotes a learner that lags
+  // too far.
   [[nodiscard]] std::expected<Index, Errc> propose_configuration(ConfigurationChange what, Effects& effects);
 
-  // Reports that the write identified by `mark` and all earlier writes are durable. The driver may skip
-  // marks, and the core ignores superseded ones. A mark is valid only for the Core that issued it.
+  // Reports that the write identified by `mark` and all earlier writes are durable. The driver does not have
+  // to report every mark. The core ignores a mark that is outdated. A mark is valid only for the Core that
+  // issued it.
   void persisted(const WriteMark& mark, Effects& effects);
 
   // Reports that entries through `index` (at most the commit index) have been applied.
@@ -95,8 +97,8 @@ class Core {
 
   // Reports a closed connection (RST or FIN). If the peer was the leader, a pre-vote starts immediately.
   void peer_unreachable(NodeId peer, Effects& effects);
-  // Sets whether the node may campaign. The driver passes false if it cannot prove that the log is complete.
-  // The node then still follows and votes.
+  // Sets whether the node may stand for election. The driver passes false if, for example, the local Raft log
+  // may be incomplete. A node that is not electable still acts as a follower and votes.
   void set_electable(bool electable) { electable_ = electable; }
   // Reports a new connection to a peer. Messages that were in flight to it are considered lost.
   void peer_connected(NodeId peer, Effects& effects);
@@ -121,8 +123,8 @@ class Core {
   [[nodiscard]] const ConfigurationLog& configurations() const { return configurations_; }
   // Returns the replication progress of each other member. Empty unless this node is the leader.
   [[nodiscard]] const FixedVector<Progress, kPeersMax>& peers() const { return peers_; }
-  // Returns true if this node's commit index has reached both the current term and the latest commit index
-  // received from the leader.
+  // Returns true if this node knows that an entry of the current term is committed. On a follower, the commit
+  // index must also have reached the latest commit index received from the leader.
   [[nodiscard]] bool caught_up() const;
   // Returns the mark that covers all writes requested so far.
   [[nodiscard]] WriteMark mark() const;
@@ -232,25 +234,29 @@ class Core {
   Nanos election_deadline_ = 0;
   Nanos leader_contact_ = 0;  // time of the leader's last message
   bool leader_contact_valid_ = false;
-  bool pause_forgiven_ = false;               // this timeout was already extended after a pause
-  Index verified_;                            // the log equals the current leader's up to here
-  Index leader_commit_;                       // leader's last reported commit index, or 0
-  NodeId vote_reply_pending_;                 // granted; the reply waits for the disk
-  bool append_reply_pending_ = false;         // an AppendReply waits for the disk
+  bool pause_forgiven_ = false;  // this timeout was already extended after a pause
+  Index verified_;               // the local log matches the current leader's log up to this index
+  Index leader_commit_;          // leader's last reported commit index, or 0
+  // The candidate that was granted this node's vote. The reply is sent once the vote is durable.
+  NodeId vote_reply_pending_;
+  bool append_reply_pending_ = false;         // an AppendReply is held back until a write is durable
   Index snapshot_fetch_;                      // minimum index of the snapshot being fetched, or 0
   FixedVector<NodeId, kVotersMax> granted_;   // other nodes that voted for this node
   FixedVector<NodeId, kVotersMax> rejected_;  // nodes that rejected the current pre-vote
   bool electable_ = true;
-  std::uint32_t pre_vote_rounds_ = 0;  // attempts since the last message from a leader
+  std::uint32_t pre_vote_rounds_ = 0;  // pre-vote attempts since the last message from a leader
   bool campaign_is_transfer_ = false;
-  bool votes_requested_ = false;  // requests go out only once our own vote is durable
+  // True once the vote requests were sent. They are held back until this node's own vote is durable.
+  bool votes_requested_ = false;
 
   // leader
   Index term_start_;  // index of this term's no-op
   FixedVector<Progress, kPeersMax> peers_;
   bool unsent_ = false;  // Effects had no room for more messages
   Nanos heartbeat_deadline_ = 0;
-  Nanos update_deadline_ = kNever;  // when to send the commit index if no entries have carried it
+  // The time at which an extra heartbeat sends the new commit index to the followers. It is set when the
+  // whole Raft log is committed, because no AppendEntries may follow.
+  Nanos update_deadline_ = kNever;
   Nanos quorum_check_after_ = 0;
   Nanos write_progress_ = 0;  // when our own disk last made progress or had nothing to do
   NodeId transfer_to_;

@@ -35,8 +35,9 @@ struct HardState {
   friend bool operator==(const HardState&, const HardState&) = default;
 };
 
-// Identifies a point in the sequence of writes by the hard state and the last entry. Each truncation starts a
-// new epoch, so the core recognizes a stale completion even if the same index and term were appended again.
+// Identifies a point in the sequence of disk writes. It holds the hard state and the index and term of the
+// last entry at that point. `epoch` counts the truncations of the Raft log. The core uses it to recognize a
+// write from before a truncation, even if an entry with the same index and term was appended again.
 struct WriteMark {
   HardState hard_state{};
   Index index{};
@@ -48,8 +49,12 @@ enum class EntryKind : std::uint8_t {
   proposal,       // from Core::propose; the driver has the bytes
   noop,           // a new leader's first entry; the driver writes an empty entry
   configuration,  // from Core::propose_configuration; the driver encodes Effects::configuration
-  received,       // from the AppendEntries just processed; the driver writes its entries from `first` on
-  reset,          // after a snapshot: discard the whole log; the next entry is `first` (last = first - 1)
+  // The entries come from the AppendEntries that the core has just processed. The driver skips those before
+  // LogWrite::first.
+  received,
+  // A snapshot was installed. The driver discards the whole Raft log, which then continues at
+  // LogWrite::first. LogWrite::last is first - 1.
+  reset,
 };
 
 // A request to append the entries first..last, all of `term`. If `truncate_from` is not 0, the driver first
@@ -64,7 +69,7 @@ struct LogWrite {
 
 struct ReadResult {
   std::uint64_t request = 0;
-  Errc code = Errc::ok;  // not_leader: leadership was lost before the read was confirmed
+  Errc code = Errc::ok;  // not_leader if leadership was lost before the read was confirmed
   Index index{};         // serve the read once this index is applied
 };
 
@@ -74,7 +79,9 @@ struct LeadershipChange {
   NodeId leader{};            // 0 if unknown
   bool is_leader = false;     // this node is the leader of `term`
   bool stepped_down = false;  // this node has just lost leadership
-  Index noop_index{};         // if is_leader, the term's no-op; assign offsets once it is applied
+  // The index of the leader's first entry in `term`, valid only if is_leader is true. The driver may assign
+  // partition offsets once it has applied this entry.
+  Index noop_index{};
 };
 
 enum class TransferOutcome : std::uint8_t { done, timed_out, aborted };
@@ -94,7 +101,7 @@ struct SnapshotRequest {
 // A fatal safety violation. The leader lacks an entry that a follower knows to be committed, or has a
 // different entry at that index. This means that a majority lost acknowledged data, and the driver must stop.
 struct Contradiction {
-  NodeId with{};  // the leader; or a follower, when this node leads
+  NodeId with{};  // the other node involved (a follower if this node leads, otherwise the leader)
   Index index{};
   Term ours{};  // the entry's term on this node, or 0 if the entry is missing
   Term theirs{};
@@ -105,16 +112,17 @@ struct Effects {
   FixedVector<LogWrite, kLogWritesMax> log_writes;
   std::optional<WriteMark> mark{};  // set if and only if there is a hard state or log write
   FixedVector<Message, kMessagesMax> messages;
-  // The new commit index. It exceeds the local durable index if other nodes form the majority. The driver may
-  // apply entries and respond to clients, but must never checkpoint past Core::durable_index().
+  // The new commit index. It can exceed the local durable index, because the other nodes can form a majority
+  // without this one. The driver may apply the committed entries and respond to clients, but a checkpoint
+  // must never go past Core::durable_index().
   std::optional<Index> commit{};
   FixedVector<ReadResult, kReadResponsesMax> reads;
   std::optional<LeadershipChange> leadership{};
   std::optional<TransferResult> transfer{};
   std::optional<SnapshotRequest> snapshot_request{};
   std::optional<ConfigurationEntry> configuration{};  // the new configuration, possibly uncommitted
-  // A peer that has lost entries it had acknowledged as durable. The leader stops replicating to it until it
-  // rejoins as a new member.
+  // A peer that acknowledged entries as durable and has since lost them, or 0. The leader sends no more
+  // entries to this peer until the peer rejoins as a new member.
   NodeId regressed_peer{};
   std::optional<Contradiction> contradiction{};
   // True if `messages` ran out of room. Call clear(), then Core::tick() with the same time, to get the rest.

@@ -1,6 +1,6 @@
-// Tracks the sizes of recent Raft proposals, so that the core can enforce byte limits and end messages on
-// proposal (WAL frame) boundaries. The sizes are kept in a fixed ring, and those of older entries are
-// estimated.
+// Tracks the sizes of recent Raft proposals. A proposal is a run of entries that is written to the WAL as one
+// frame. The Raft core uses the sizes to enforce byte limits, and to end each message at the end of a
+// proposal. The sizes are kept in a fixed ring. The size of an entry that has left the ring is estimated.
 #pragma once
 
 #include <array>
@@ -26,8 +26,9 @@ class LogSizes {
     Index last;
     std::uint64_t bytes = 0;
   };
-  // Returns the longest range after `prev` that is within `bytes_max` and `entries_max` and ends at `last` or
-  // at an earlier proposal boundary. The first proposal is included even if it exceeds the limits.
+  // Selects the entries for one message. Returns the longest range that starts after `prev` and stays within
+  // `bytes_max` and `entries_max`. The range ends at `last` or at the end of an earlier proposal. The first
+  // proposal is included even if it exceeds the limits.
   [[nodiscard]] Range take(Index prev, Index last, std::uint64_t bytes_max, std::uint32_t entries_max) const;
 
   // Returns the total size of the uncommitted entries.
@@ -45,8 +46,8 @@ class LogSizes {
   void push(Proposal proposal);
 
   std::uint64_t entry_bytes_estimate_;
-  std::uint64_t oldest_ = 0;          // number of the oldest slot still there
-  std::uint64_t tail_ = 0;            // number of the next slot; the ring always holds at least one
+  std::uint64_t oldest_ = 0;          // number of the oldest slot that has not been overwritten
+  std::uint64_t tail_ = 0;            // number of the next slot to fill; the ring is never empty
   std::uint64_t committed_slot_ = 0;  // the newest proposal that is wholly committed
   std::uint64_t total_ = 0;
   std::uint64_t committed_total_ = 0;

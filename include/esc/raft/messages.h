@@ -14,16 +14,18 @@
 
 namespace esc::raft {
 
-// Replicates entries (Raft section 5.3). All entries in a message have the same term, so a range describes
-// them. A configuration entry is sent alone and includes its content, which the core needs.
+// Replicates entries (Raft section 5.3). All entries in a message have the same term, so an index range and
+// one term describe them. A configuration entry is sent in a message of its own. That message includes the
+// configuration, because the receiving core must apply it.
 struct AppendEntries {
-  Index prev_index{};                            // the entries are prev_index + 1 .. prev_index + count
-  Term prev_term{};                              //
-  Term entries_term{};                           // meaningless when count is 0
-  std::uint32_t count = 0;                       // 0 only probes whether prev_index matches
-  std::uint64_t bytes = 0;                       // total size of the entries; estimated for old entries
-  Index commit{};                                // the leader's commit index
-  std::uint64_t round = 0;                       // heartbeat round of the sender, returned in the reply
+  Index prev_index{};   // the entries are prev_index + 1 .. prev_index + count
+  Term prev_term{};     //
+  Term entries_term{};  // meaningless when count is 0
+  // The number of entries. A message without entries only checks whether the logs match at prev_index.
+  std::uint32_t count = 0;
+  std::uint64_t bytes = 0;  // total size of the entries; estimated for old entries
+  Index commit{};           // the leader's commit index
+  std::uint64_t round = 0;  // The leader's current round (see Heartbeat). The reply repeats it.
   std::optional<Configuration> configuration{};  // set for a configuration entry (count is 1)
 };
 
@@ -31,8 +33,9 @@ struct AppendEntries {
 // rejects them or has nothing to write.
 struct AppendReply {
   bool accepted = false;
-  Index received{};         // the local log matches the leader's up to here
-  Index durable{};          // the matching log is durable up to here; counts toward commit
+  Index received{};  // the follower's log matches the leader's log up to this index
+  // The highest matching index that is durable on the follower. The leader computes the commit index from it.
+  Index durable{};
   Index rejected_prev{};    // on rejection, the prev_index that did not match
   Index hint_index{};       // on rejection, the leader retries at or below this index
   Term hint_term{};         // follower's term at hint_index; lets the leader skip whole terms
@@ -56,7 +59,9 @@ struct HeartbeatReply {
 // would vote for the sender in Message::term, without changing any node's term.
 struct VoteRequest {
   bool pre_vote = false;
-  bool transfer = false;  // the election follows TimeoutNow, so leader stickiness does not apply
+  // True if a leadership transfer (TimeoutNow) started this election. The receiver may then vote even if it
+  // has recently received a message from the leader.
+  bool transfer = false;
   Index last_index{};
   Term last_term{};
 };
@@ -65,7 +70,7 @@ struct VoteReply {
   bool granted = false;
 };
 
-// Leadership transfer: campaign now (dissertation 3.10).
+// Instructs the target of a leadership transfer to start an election immediately (dissertation 3.10).
 struct TimeoutNow {};
 
 // Instructs a follower to fetch a snapshot at `index` or later, because the leader has discarded the earlier

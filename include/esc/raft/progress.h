@@ -12,7 +12,8 @@
 
 namespace esc::raft {
 
-// Messages sent and not yet acknowledged, oldest first: (last index, bytes) in a fixed ring.
+// A fixed ring of the messages that the peer has not yet acknowledged, oldest first. It stores the last entry
+// index and the size of each message.
 class Inflight {
  public:
   static constexpr std::size_t kCapacity = 256;
@@ -36,8 +37,8 @@ class Inflight {
 };
 
 enum class ProgressState : std::uint8_t {
-  probe,      // the common prefix is unknown: one message at a time
-  replicate,  // the prefix is known: pipeline
+  probe,      // the leader sends one message at a time until it finds where the logs match
+  replicate,  // the logs match, so the leader sends without waiting for each reply
   snapshot,   // the peer needs discarded entries and must install a snapshot
   regressed,  // the peer lost acknowledged entries and must rejoin as a new member
 };
@@ -46,18 +47,22 @@ struct Progress {
   NodeId node;
   Incarnation incarnation;  // id of the peer's data directory; progress is reset if it changes
   ProgressState state = ProgressState::probe;
-  Index match;                       // highest matching index that is durable on the peer
-  Index received;                    // highest index the peer has received (at least match)
-  Index next;                        // the next index to send
-  bool probe_sent = false;           // a probe awaits a reply or the next heartbeat round
-  Nanos last_contact = 0;            // time of the peer's last message in this term
-  std::uint64_t round = 0;           // newest heartbeat round that the peer acknowledged
-  std::uint64_t activity_round = 0;  // round in which entries were last sent or received
-  std::uint64_t match_round = 0;     // round current when `match` last advanced
+  Index match;              // highest matching index that is durable on the peer
+  Index received;           // highest index the peer has received (at least match)
+  Index next;               // the next index to send
+  bool probe_sent = false;  // a probe awaits a reply or the next heartbeat round
+  Nanos last_contact = 0;   // time of the peer's last message in this term
+  std::uint64_t round = 0;  // newest heartbeat round that the peer acknowledged
+  // The last round in which the leader sent entries or the peer confirmed receiving some. The leader uses it
+  // to detect lost messages.
+  std::uint64_t activity_round = 0;
+  std::uint64_t match_round = 0;  // the round in which `match` last advanced
   Inflight inflight;
-  Nanos answered = 0;  // when the peer last confirmed entries, or `inflight` became non-empty
-  // The values of `next` and the commit index when the peer began to catch up on committed entries.
-  // `behind_next` is 0 if the peer is not catching up.
+  // The time at which the peer last confirmed entries or `inflight` became non-empty, whichever is later.
+  Nanos answered = 0;
+  // The values that `next` and the commit index had when the peer began to catch up on committed entries. The
+  // leader uses them to throttle the peer to two entries per newly committed entry. `behind_next` is 0 if the
+  // peer is not being throttled.
   Index behind_next;
   Index behind_commit;
 

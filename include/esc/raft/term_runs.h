@@ -33,7 +33,7 @@ class TermRuns {
   // and follower both use this to skip whole terms when they resolve a conflict (Raft section 5.3).
   [[nodiscard]] Index last_at_or_below(Index index, Term term) const;
 
-  // Appends entries up to `last`, all of `term` (never below the last term).
+  // Appends entries up to the index `last`. They all have `term`, which must be at least last_term().
   void append(Index last, Term term);
   // Discards everything at and above `from`.
   void truncate(Index from);

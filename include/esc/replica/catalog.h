@@ -48,7 +48,7 @@ class Catalog {
   [[nodiscard]] const std::map<std::string, Topic, std::less<>>& topics() const { return topics_; }
   // Returns the node list. It is empty while the cluster still uses the nodes of the configuration file.
   [[nodiscard]] const NodeList& nodes() const { return nodes_; }
-  // Returns the dynamic settings of each owner that has any.
+  // Returns the dynamic settings, keyed by the node or consumer group to which they belong.
   [[nodiscard]] const std::map<SettingsOwner, Settings>& settings() const { return settings_; }
   [[nodiscard]] const Settings& settings_of(const SettingsOwner& owner) const;
   // Returns the explicitly set leader preferences, sorted by Raft group id.

@@ -60,15 +60,17 @@ struct LeaderPreference {
 // The number of Raft groups in the cluster. Raft groups added after bootstrap host no consumer groups,
 // because a consumer group never moves to another Raft group.
 struct RaftGroupCount {
-  std::uint32_t groups = 0;  // 0 if the number never changed; each node then reads it from its own files
-  std::uint32_t later = 0;   // how many of the Raft groups were added after bootstrap
+  // The total number, or 0 if it has not changed since bootstrap. If it is 0, each node reads the number from
+  // its own files.
+  std::uint32_t groups = 0;
+  std::uint32_t later = 0;  // how many of the Raft groups were added after bootstrap
   bool operator==(const RaftGroupCount&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.groups, self.later); }
 };
 
 // How the credentials of a user were set.
 enum class CredentialOrigin : std::uint8_t {
-  unrecorded = 0,    // they were stored below feature level 4
+  unrecorded = 0,    // unknown, because the credentials were stored before feature level 4
   one_password = 1,  // esctl derived all of them from one password
   separate = 2,
 };
@@ -80,7 +82,8 @@ struct User {
   bool locked = false;
   std::vector<auth::Credential> credentials{};   // at most one per SASL mechanism
   std::vector<auth::FormerCredential> former{};  // previous credentials, at most one per mechanism
-  // describe() omits the next two fields because it defines the layout of feature level 3.
+  // Feature level 4 added the next two fields. describe() defines the layout of feature level 3 and omits
+  // them. SetUserOfLevel4 serializes them.
   CredentialOrigin origin = CredentialOrigin::unrecorded;
   std::vector<std::string> groups{};  // sorted names of user groups
   bool operator==(const User&) const = default;
@@ -202,8 +205,8 @@ struct SetUserOfLevel4 {
   static void describe(auto& fields, auto& self) { fields(self.user, self.user.origin, self.user.groups); }
 };
 
-// Replaces all logouts of a local or token-authenticated user, and drops obsolete entries. Requires feature
-// level 4.
+// Replaces the Logouts of one user, who may have a local account or authenticate with a token. Also drops the
+// Logouts that are obsolete according to `expired_before`. Requires feature level 4.
 struct SetLogouts {
   std::string user;
   Logouts logouts;
@@ -211,7 +214,8 @@ struct SetLogouts {
   static void describe(auto& fields, auto& self) { fields(self.user, self.logouts, self.expired_before); }
 };
 
-// The first byte of an encoded command is its 1-based position in this list, so add new commands at the end.
+// The first byte of an encoded command is the 1-based position of its type in this list. New commands must
+// therefore be added at the end.
 using CatalogCommand = std::variant<CreateTopic, DeleteTopic, AddPartitions, SetOverrides, SetNodes,
                                     SetLeaderPreference, SetSettings, SetRaftGroupCount, SetUser, DeleteUser,
                                     ChangeAcls, SetQuota, SetUserOfLevel4, SetLogouts>;

@@ -12,8 +12,10 @@ namespace esc::replica {
 //   not_leader  Leadership was lost after the first entry was appended. The outcome is unknown.
 //   io_error    The replica has failed.
 struct CommitWaiter : ListNode<CommitWaiter> {
-  Index index;  // the last expected entry, or 0 if there is none yet
-  Term term;    // term of the first expected entry; a later term may reuse the indexes for other entries
+  Index index;  // index of the last registered entry, or 0 if there is none yet
+  // The term of the first registered entry. The index alone is not enough, because a leader of a later term
+  // may store a different entry at the same index.
+  Term term;
   void (*done)(CommitWaiter&, Errc) = nullptr;
   void* context = nullptr;
 };

@@ -28,7 +28,9 @@ struct ReconfigurationReport {
   Index commit;         // the highest index known to be committed; the actual one may be higher
   std::string voters;   // the last voters known to this node, formatted as "1, 2, 3"
   bool wanted = false;  // forced reconfiguration was already requested
-  bool blank = false;   // an added Raft group never started on this node; nothing to reconfigure
+  // True if the Raft group was added after bootstrap and has never started on this node. There is then
+  // nothing to reconfigure.
+  bool blank = false;
 };
 
 // Reports the state of the replica without changing it. To find the most up-to-date surviving replica,

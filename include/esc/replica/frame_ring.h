@@ -37,23 +37,27 @@ class Partition;
 
 inline constexpr std::uint64_t kNoEntry = UINT64_MAX;
 
-// The descriptor of one entry in the ring. Entries have consecutive serial numbers which, unlike Raft
-// indexes, restart with the process. A descriptor's slot is its serial number modulo the capacity.
+// The descriptor of one entry in the ring. Entries have consecutive serial numbers. Unlike Raft indexes,
+// these numbers start over when the process restarts. A descriptor's slot is its serial number modulo the
+// number of slots.
 struct EntryRecord {
   Index index;
   const std::byte* body = nullptr;
-  std::uint32_t body_bytes = 0;  // excludes the event ids that may follow a batch
-  std::uint32_t ids_bytes = 0;   // size of those event ids, including the padding before them
+  // The size of the body, without the event ids (deduplication keys) that may follow a batch.
+  std::uint32_t body_bytes = 0;
+  std::uint32_t ids_bytes = 0;  // size of those event ids, including the padding before them
   logfmt::EntryKind kind = logfmt::EntryKind::none;
   bool settled = false;     // the entry was written to a segment, applied or superseded
   bool superseded = false;  // a new leader truncated the entry from the Raft log
   PartitionId partition_id;
-  Partition* partition = nullptr;  // set while the batch has offsets in the partition; null after deletion
+  // The partition in which the batch occupies offsets. Null if the entry occupies no offsets or the partition
+  // was deleted.
+  Partition* partition = nullptr;
   Offset base_offset;
   Offset last_offset;
   WallMs max_timestamp = 0;
   std::uint64_t newer = kNoEntry;  // serial number of the partition's next entry
-  std::uint64_t older = kNoEntry;  // serial number of its previous entry, if still in the ring
+  std::uint64_t older = kNoEntry;  // serial number of the partition's previous entry, if still in the ring
 };
 
 // Returns the entry's header, which precedes its body in memory.
@@ -70,8 +74,9 @@ struct FreeApart {
 };
 
 struct Frame : wal::FrameWrite {
-  raft::WriteMark mark;              // passed to raft::Core when the frame is durable
-  bool proposed = false;             // raft::Core has the entries; false for a leader's open frame
+  raft::WriteMark mark;  // passed to raft::Core when the frame is durable
+  // True once raft::Core has added the entries to its log. False while a leader is still filling the frame.
+  bool proposed = false;
   std::uint64_t position = 0;        // logical byte position; the buffer offset is this modulo the ring size
   std::uint32_t bytes_reserved = 0;  // ring bytes occupied from `position`; 0 if heap-allocated
   std::unique_ptr<std::byte, FreeApart> apart;
@@ -110,8 +115,9 @@ class FrameRing {
     return logfmt::entry_bytes(body_bytes) + logfmt::kFrameHeaderBytes <= frame_bytes_max_;
   }
 
-  // Returns true if `entries` entries with a total of `payload_bytes` fit in the open frame or in a new one.
-  // Set `own_frame` if they need a new frame because their term differs.
+  // Returns true if the given number of entries, with a total size of `payload_bytes`, fits in the open frame
+  // or in a new frame. Set `own_frame` if the entries need a new frame because their term differs from that
+  // of the open frame.
   [[nodiscard]] bool can_take(std::uint64_t payload_bytes, std::uint64_t entries = 1,
                               bool own_frame = false) const;
 
@@ -144,9 +150,9 @@ class FrameRing {
   // Marks the entry as settled, which may make its frame reclaimable.
   void settle(std::uint64_t serial);
 
-  // Truncates the Raft log at `from`, inclusive. Entries in the open frame are removed. Entries in sealed
-  // frames are marked as superseded and remain until the frame is reclaimed. None of them may have been
-  // applied.
+  // Removes the entries at and above `from` from the Raft log. These entries must not have been applied.
+  // Those in the open frame are discarded at once. Those in sealed frames are marked as superseded and stay
+  // in memory until their frame is reclaimed.
   void truncate(Index from);
 
   // slice() returns encoded entries that are contiguous in one frame, from `first` up to at most `last`.
@@ -155,13 +161,15 @@ class FrameRing {
     const std::byte* data = nullptr;
     std::uint32_t bytes = 0;
     std::uint32_t entries = 0;
-    std::uint64_t frame = 0;  // frame number; pass it as the limit of reclaim_one() to pin the frame
+    // The number of the frame that holds the entries. To keep that frame in memory, pass the number as
+    // `limit` to reclaim_one().
+    std::uint64_t frame = 0;
   };
   [[nodiscard]] Slice slice(Index first, Index last, std::uint64_t bytes_max = UINT64_MAX) const;
 
-  // Drops the oldest frame if it is durable and settled and its number below `limit`;
-  // `on_entry(EntryRecord&)` runs for each entry in it, oldest first. Returns false when nothing could be
-  // dropped.
+  // Drops the oldest frame if the frame is durable, all its entries are settled, and its number is below
+  // `limit`. Calls `on_entry(EntryRecord&)` for each entry of the dropped frame, oldest first. Returns false
+  // if no frame was dropped.
   template <class F>
   bool reclaim_one(std::uint64_t limit, F&& on_entry) {
     if (frame_front_ == frame_back_ || frame_front_ >= limit) return false;
@@ -174,9 +182,9 @@ class FrameRing {
     return true;
   }
 
-  // Returns the percentage of the ring in use from the oldest unsettled frame onward. It measures the
-  // scarcest of three resources: bytes (including headers and padding), entry descriptors and frame
-  // descriptors.
+  // Returns the percentage of the ring that is occupied by the oldest frame with an unsettled entry and by
+  // all later frames. The result is the highest of the percentages for bytes (including headers and padding),
+  // entry descriptors and frame descriptors.
   [[nodiscard]] std::uint64_t unsettled_percent();
   // Returns true if entry or frame descriptors are running out, which happens with many small entries.
   [[nodiscard]] bool crowded() const {
@@ -224,7 +232,7 @@ class FrameRing {
   std::uint64_t frame_front_ = 0;  // frame numbers
   std::uint64_t frame_back_ = 0;
   std::uint64_t write_next_ = 0;       // the next frame to hand to the WAL
-  std::uint64_t unsettled_front_ = 0;  // frames before it are settled
+  std::uint64_t unsettled_front_ = 0;  // all frames with a lower number contain only settled entries
   std::uint64_t entry_front_ = 0;
   std::uint64_t entry_back_ = 0;
   FixedVector<IndexRun, kIndexRunsMax> runs_;  // ascending by serial

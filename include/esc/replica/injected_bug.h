@@ -8,36 +8,37 @@ namespace esc::replica {
 
 enum class InjectedBug : std::uint8_t {
   none,
-  frame_durable_when_submitted,    // reports a frame as durable when its write starts
-  hard_state_not_written,          // reports term and vote as durable without writing them
-  leads_before_noop,               // assigns offsets as soon as it is elected
-  waiters_done_at_step_down,       // acknowledges uncommitted entries when leadership is lost
-  replay_applies_uncommitted,      // treats every durable entry as committed at startup
-  checkpoint_past_durable,         // checkpoints entries that are not yet durable in the local WAL
-  checkpoint_without_sync,         // writes the checkpoint without syncing the segment files
-  incarnation_ignored,             // identifies peers by node id alone, even after a disk replacement
-  blank_disk_is_member,            // lets an empty replica participate at once under its old node id
-  offsets_kept_at_step_down,       // does not roll back the offsets of uncommitted batches
-  producers_not_in_checkpoint,     // forgets idempotent producers with every restart and snapshot
-  duplicate_without_commit,        // acknowledges a repeated batch before the original is committed
-  event_ids_not_in_checkpoint,     // forgets event ids with every restart and snapshot
-  event_id_without_commit,         // acknowledges a duplicate before its original is committed
-  event_ids_by_local_clock,        // expires event ids by the local clock instead of Raft log time
-  damage_keeps_incarnation,        // gives an empty replica the identity of the damaged one it replaces
-  producers_kept_at_step_down,     // keeps the sequence numbers of batches lost at step-down
-  old_copy_is_member,              // lets a replica participate after its data was rolled back
-  renewals_ignored,                // misses a rollback to a copy taken since the last start
-  own_clock_expires,               // expires data by the local clock instead of the cluster clock
-  own_clock_stamps,                // takes append times from the local clock instead of the cluster clock
-  log_start_not_reported,          // ignores the log start offset of a snapshot
-  full_disk_forgets,               // treats a checkpoint as written although the disk was full
-  compaction_not_reported,         // ignores the offset up to which a snapshot was compacted
-  batch_ahead_of_end,              // appends a producer's next transaction to its previous, unfinished one
-  ends_without_number,             // lets a delayed duplicate `end` message end the epoch's next transaction
+  frame_durable_when_submitted,  // reports a frame as durable when its write starts
+  hard_state_not_written,        // reports term and vote as durable without writing them
+  leads_before_noop,             // lets a new leader assign offsets before its no-op is committed
+  waiters_done_at_step_down,     // acknowledges uncommitted entries when leadership is lost
+  replay_applies_uncommitted,    // treats every durable entry as committed at startup
+  checkpoint_past_durable,       // checkpoints entries that are not yet durable in the local WAL
+  checkpoint_without_sync,       // writes the checkpoint without syncing the segment files
+  incarnation_ignored,           // identifies peers by node id alone, even after a disk replacement
+  blank_disk_is_member,          // lets an empty replica participate at once under its old node id
+  offsets_kept_at_step_down,     // does not roll back the offsets of uncommitted batches
+  producers_not_in_checkpoint,   // forgets idempotent producers with every restart and snapshot
+  duplicate_without_commit,      // acknowledges a repeated batch before the original is committed
+  event_ids_not_in_checkpoint,   // forgets event ids with every restart and snapshot
+  event_id_without_commit,       // acknowledges a duplicate before its original is committed
+  event_ids_by_local_clock,      // expires event ids by the local clock instead of Raft log time
+  damage_keeps_incarnation,      // gives an empty replica the identity of the damaged one it replaces
+  producers_kept_at_step_down,   // keeps the sequence numbers of batches lost at step-down
+  old_copy_is_member,            // lets a replica participate after its data was rolled back
+  renewals_ignored,              // fails to detect the restoration of a data copy from the same run
+  own_clock_expires,             // expires data by the local clock instead of the cluster clock
+  own_clock_stamps,              // takes append times from the local clock instead of the cluster clock
+  log_start_not_reported,        // ignores the log start offset of a snapshot
+  full_disk_forgets,             // treats a checkpoint as written although the disk was full
+  compaction_not_reported,       // ignores the offset up to which a snapshot was compacted
+  batch_ahead_of_end,            // appends a producer's next transaction to its previous, unfinished one
+  ends_without_number,  // lets a delayed duplicate `end` message finish the producer's next transaction
   transactions_not_in_checkpoint,  // forgets open and aborted transactions with every restart and snapshot
   aborted_keys_compacted,          // treats aborted records as committed during compaction
-  survivors_stay_transactional,    // leaves compacted batches transactional, so they may appear aborted
-  aborted_ids_kept,                // the event ids of an aborted transaction count as seen
+  // keeps the transactional flag on compacted batches, so they may appear aborted
+  survivors_stay_transactional,
+  aborted_ids_kept,  // deduplicates against the event ids of aborted transactions
 };
 
 }  // namespace esc::replica

@@ -22,22 +22,24 @@ namespace esc::replica {
 struct CheckpointPartition {
   PartitionIdentity identity;
   store::PartitionState state;
-  // `memory` is the partition's encoded DerivedState as of the index `memory_through`. Replaying an entry at
-  // or below that index does not change it.
+  // `memory` is the partition's encoded DerivedState (such as its producers and transactions) as of the Raft
+  // index `memory_through`. Replaying an entry at or below that index leaves this state unchanged.
   Index memory_through;
   std::vector<std::byte> memory;
 };
 
 inline constexpr FeatureLevel kLevelOfStateRecords{4};
 
-// Locates a checkpoint's state records (key-value pairs). They consist of the first `file_bytes` of a state
-// file, followed by `tail`, which is stored in the checkpoint file.
+// Locates the state records, the key-value pairs in which a checkpoint stores its state. The first
+// `file_bytes` bytes of records are in a separate state file. The remaining records are in `tail`, which is
+// stored in the checkpoint file itself.
 struct SavedState {
   std::uint64_t generation = 0;  // part of the state file's name
   std::uint64_t file_bytes = 0;  // 0 if there is no state file
   std::uint32_t file_crc = 0;
-  Index through{0};                   // the partitions' derived state reflects at least this index
-  std::uint64_t oldest_producer = 0;  // producers with a lower serial number were evicted or expired
+  Index through{0};  // the saved DerivedState includes at least the entries up to this index
+  // Saved producers whose ProducerState::serial is below this value have since expired or been evicted.
+  std::uint64_t oldest_producer = 0;
   std::vector<std::byte> tail{};
 };
 
@@ -49,39 +51,44 @@ struct Checkpoint {
   Index through;
   Term through_term;
   raft::Configuration configuration;  // in force at `through`
-  // True if the checkpoint came from a snapshot. The local WAL may be older or divergent until it is reset.
+  // True if the checkpoint was written to install a snapshot from another node. Until the local WAL is reset,
+  // it may end before the snapshot or contain conflicting entries.
   bool installed = false;
   PartitionId partition_max{0};     // highest id ever created in this Raft group; ids are not reused
   std::uint64_t producer_ids = 0;   // number of producer ids that this Raft group has reserved
   std::vector<std::byte> metadata;  // the state of the RaftGroupObserver
   std::vector<CheckpointPartition> partitions;
-  WallMs log_ms = 0;                  // Raft log time of the checkpoint; 0 if unknown, as at feature level 1
-  std::vector<std::byte> branches{};  // the state of Branches; since feature level 3
-  SavedState state{};                 // replaces `metadata` and `partitions` on disk since feature level 4
+  // The time of the checkpoint according to the timestamps in the Raft log. It is 0 if unknown, which is
+  // always the case at feature level 1.
+  WallMs log_ms = 0;
+  // The encoded transaction branches (see Branches). Present at feature level 3 and above.
+  std::vector<std::byte> branches{};
+  SavedState state{};  // replaces `metadata` and `partitions` on disk since feature level 4
 };
 
-// Appends to `out`.
+// Appends the encoded checkpoint to `out`.
 void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out);
 // Decodes a checkpoint file. `path` appears only in error messages. Fails with unsupported if the file's
 // feature level exceeds `level_max`. At feature level 4 and above, call expand_state() afterward.
 [[nodiscard]] Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path,
                                                    FeatureLevel level_max = kFeatureLevelMax);
-// Returns the size of the checkpoint file at the start of `bytes`, capped at bytes.size().
+// Returns the size of the encoded checkpoint with which `bytes` begins. The result is at most bytes.size().
 [[nodiscard]] std::size_t checkpoint_size(ByteView bytes);
 [[nodiscard]] std::unexpected<Error> damaged_checkpoint(const std::string& path, const std::string& what);
 // Reads the checkpoint file and its state file with blocking I/O. Returns nullopt if there is no checkpoint.
 [[nodiscard]] Result<std::optional<Checkpoint>> read_checkpoint(io::Files& files, const std::string& path,
                                                                 FeatureLevel level_max = kFeatureLevelMax);
 
-// These encode and decode the values of state records. Each segment has its own record.
+// The next four functions encode and decode the values of the state records for partitions and segments. Each
+// segment has its own state record.
 void encode_partition_value(const CheckpointPartition& partition, std::vector<std::byte>& out);
 [[nodiscard]] CheckpointPartition decode_partition_value(ByteReader& reader);
 void encode_segment_value(const store::PartitionState::Segment& segment, std::vector<std::byte>& out);
 [[nodiscard]] store::PartitionState::Segment decode_segment_value(ByteReader& reader);
 
-// Returns true if the WAL continues from the checkpoint. It may not if the node crashed between installing a
-// snapshot and resetting the WAL. Such a WAL is usable only if it contains the snapshot's last entry or
-// starts directly after it.
+// Returns true if the WAL continues from the checkpoint. If the node crashed after installing a snapshot but
+// before resetting the WAL, the old WAL is still on disk. That WAL is usable only if it contains the
+// snapshot's last entry or starts directly after that entry.
 [[nodiscard]] bool log_continues(const Checkpoint& checkpoint, const wal::RecoveryReport& report);
 // Checks that the WAL reaches the checkpoint's index. A failure means that the WAL is missing or outdated.
 [[nodiscard]] Status check_log(const Checkpoint& checkpoint, const wal::RecoveryReport& report,

@@ -1,13 +1,13 @@
 // Periodically syncs the segment files and writes a checkpoint, so that the WAL can be recycled. The phases
 // are:
 //   syncing    fdatasync each changed partition
-//   saving     write the state records (feature level 4 and above)
+//   saving     write the state as key-value records (feature level 4 and above; see StateSaver)
 //   file       atomically replace the checkpoint file
 //   releasing  remove the files that the checkpoint no longer references
 //
-// A checkpoint covers the batches that were in the files when it began, and does not force segment writes
-// (decision 0026). The saved partition states may be ahead of its index, so replay skips batches that are
-// already in the files.
+// A checkpoint covers only the batches that were already in segment files when the checkpoint began. It does
+// not force other batches to be written (docs/decisions/0026). A saved partition may also include batches
+// after the checkpoint's Raft index. WAL replay therefore skips batches that are already in segment files.
 #pragma once
 
 #include <array>
@@ -36,7 +36,8 @@ class Checkpointer {
   [[nodiscard]] Index covered() const { return covered_; }
   // Requests a checkpoint even without new entries, for example to release files that compaction replaced.
   void files_changed() { files_changed_ = true; }
-  // Checkpoints a fetched snapshot at `index`, then calls Snapshots::installed(). Requires idle().
+  // Writes a checkpoint for a snapshot that was fetched from another node and ends at `index`. Calls
+  // Snapshots::installed() afterward. Requires idle().
   void install(Index index, Term term, const raft::Configuration& configuration);
   // Suspends or resumes checkpoints.
   void hold(bool held) { held_ = held; }
@@ -97,14 +98,15 @@ class Checkpointer {
   Nanos started_ = 0;
   Nanos retry_at_ = 0;
   std::uint64_t settled_cursor_ = 0;  // serial number of the ring entry at which settled() resumes
-  // The partitions at the start of the checkpoint. A deleted partition stays alive until a later checkpoint.
+  // The partitions that existed when the checkpoint began. The pointers stay valid, because the object of a
+  // deleted partition is not destroyed until a later checkpoint.
   std::vector<Partition*> listed_;
   std::size_t cursor_ = 0;  // next position in listed_ to sync or release
   std::uint32_t syncs_in_flight_ = 0;
   Errc error_ = Errc::ok;
   std::array<Sync, 8> syncs_;
   std::vector<ForgottenIds> forgotten_;  // files to remove after the next checkpoint
-  Checkpoint checkpoint_;                // reused, keeps its capacity
+  Checkpoint checkpoint_;                // reused for each checkpoint to avoid allocations
   FileSaver saver_;
   StateSaver state_;
 };

@@ -1,6 +1,6 @@
-// Replaces a file atomically and asynchronously. It writes a temporary file, syncs it, renames it and syncs
-// the directory. An existing temporary file is either left over from a crash or reserves space for the next
-// save.
+// Replaces a file atomically and asynchronously. The saver writes a temporary file, syncs it, renames it and
+// syncs the directory. The temporary file may exist between saves, either because of a crash or because
+// reserve() created it.
 //
 // Threading: one CPU core, one save at a time. Errors: the callback receives the first error. Nothing is
 // retried.
@@ -41,8 +41,8 @@ class FileSaver {
   // durable.
   void save(const std::string& directory, std::string_view name, void (*done)(void* context, Errc),
             void* context);
-  // Preallocates up to `bytes`, so that the next save succeeds on a full disk. Requires idle() and a previous
-  // save().
+  // Preallocates up to `bytes` bytes in the temporary file, so that the next save succeeds even if the disk
+  // is full. Requires idle() and a previous save().
   void reserve(std::uint64_t bytes);
   // Returns the last step performed, or the step at which the save failed.
   [[nodiscard]] Step step() const { return step_; }

@@ -15,7 +15,8 @@ namespace esc::replica {
 // Returns the error message for an unreadable entry.
 [[nodiscard]] std::string rejection_of(const logfmt::EntryView& entry, RaftGroupId group,
                                        FeatureLevel level_max);
-// Returns the error message for `what`, which has an unsupported feature level.
+// Returns the error message for data whose feature level exceeds `level_max`. `what` names the data in the
+// message.
 [[nodiscard]] std::string rejection_of_level(const std::string& what, FeatureLevel level,
                                              FeatureLevel level_max);
 

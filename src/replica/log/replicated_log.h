@@ -40,7 +40,7 @@ class ReplicatedLog {
     virtual void on_read_response(const raft::ReadResult& answer) = 0;
     // Returns the last applied index.
     [[nodiscard]] virtual Index applied_through() const = 0;
-    // Returns the oldest frame in use by a send, or UINT64_MAX if there is none.
+    // Returns the number of the oldest frame that is being sent to a peer, or UINT64_MAX if there is none.
     [[nodiscard]] virtual std::uint64_t pinned_frame() const = 0;
   };
 
@@ -56,15 +56,16 @@ class ReplicatedLog {
   // Returns true if an entry of this size is allowed.
   [[nodiscard]] bool takes(std::uint64_t body_bytes) const;
   // allocate() reserves an entry in the open frame, or returns busy if the ring is full. The caller writes
-  // the body and calls finish(). With For::producers, part of the ring stays free for commands, so that
-  // deletions still work while batches are rejected.
+  // the body and calls finish(). An allocation with For::producers must leave part of the ring free. Commands
+  // that delete data can therefore still be appended when there is no room for producers' batches.
   enum class For : std::uint8_t { commands, producers };
   [[nodiscard]] std::expected<FrameRing::Allocation, Errc> allocate(std::uint32_t body_bytes, For whom);
   Index finish(const FrameRing::Allocation& allocation, logfmt::EntryKind kind, PartitionId partition,
                std::uint32_t body_bytes);
   [[nodiscard]] std::expected<Index, Errc> append(logfmt::EntryKind kind, PartitionId partition,
                                                   ByteView body);
-  // Counts appended records toward the threshold that triggers a write of the open frame.
+  // Adds `events` to the number of records in the open frame. The frame is written when that number reaches a
+  // threshold.
   void count_events(std::uint32_t events) { open_events_ += events; }
   // Closes the open frame and proposes it as one unit, so that messages to peers end at frame boundaries.
   // Returns false if a leadership transfer blocks proposals.
@@ -103,8 +104,8 @@ class ReplicatedLog {
   void reclaim(std::uint64_t bytes_wanted, std::uint64_t entries_wanted = 0, std::uint64_t frames_wanted = 0);
   // Reclaims heap-allocated frames even if the ring has free space.
   void reclaim_apart();
-  // Returns true if another heap-allocated frame is allowed. The limit is two such frames or the ring's size,
-  // whichever is larger.
+  // Returns true if another heap-allocated frame of `entry_bytes` is allowed. The total size of these frames
+  // is limited to the ring's capacity or to twice the size of the new frame, whichever is larger.
   [[nodiscard]] bool has_room_apart(std::uint64_t entry_bytes);
 
   // --- WAL writes ---
@@ -131,8 +132,8 @@ class ReplicatedLog {
 
   void open(std::unique_ptr<wal::Log> wal) { wal_ = std::move(wal); }
   void start(const raft::Restored& restored);
-  // Copies a WAL entry into the ring. `apart` selects a heap-allocated frame, which is needed if the entry is
-  // oversized or the ring has been made smaller.
+  // Copies a WAL entry into the ring. If `apart` is true, the entry gets a heap-allocated frame. That is
+  // needed for an oversized entry, or if the ring is now smaller than when the WAL was written.
   void replay(const logfmt::EntryView& entry, Term term, bool apart);
   void end_replayed_frame();
   // Resets a WAL that is older than the checkpoint, so that it continues after `index`.
@@ -181,7 +182,8 @@ class ReplicatedLog {
   Nanos open_since_ = 0;  // when the open frame was opened
   std::uint32_t open_events_ = 0;
   std::uint64_t bytes_written_ = 0;
-  // Only one hard state is saved at a time. The newest one waits and replaces any older one that is waiting.
+  // Only one hard state (term and vote) is saved at a time. A hard state that arrives during a save waits in
+  // hard_state_waiting_, where it replaces any earlier value.
   std::optional<PendingHardState> hard_state_saving_;
   std::optional<PendingHardState> hard_state_waiting_;
   raft::WriteMark reset_mark_;

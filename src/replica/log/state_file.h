@@ -1,5 +1,6 @@
-// Asynchronously appends to and removes state files, which hold the records of incremental checkpoints. The
-// owner starts one operation at a time and polls idle().
+// Writes and removes state files asynchronously. A state file is append-only and holds the key-value records
+// of incremental checkpoints. Its name contains a number, the generation. The owner starts one operation at a
+// time and polls idle().
 //
 // Threading: one CPU core.
 #pragma once

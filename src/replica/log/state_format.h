@@ -29,7 +29,8 @@ void write_section(std::vector<std::byte>& out, Section kind, auto&& body) {
   store_le(out.data() + at, static_cast<std::uint32_t>(out.size() - at - sizeof(std::uint32_t)));
 }
 
-// The key of a partition's record. It is big-endian, so that keys sort as their numbers do.
+// The key of a state record that belongs to a partition. It consists of the partition id and a number, such
+// as an offset. Both are big-endian, so that comparing keys byte by byte gives numeric order.
 using StateKey = std::array<std::byte, 12>;
 [[nodiscard]] inline StateKey state_key(PartitionId partition, std::int64_t number = 0) {
   StateKey key{};

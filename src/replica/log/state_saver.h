@@ -23,18 +23,19 @@ struct RaftGroupState;
 
 class StateSaver {
  public:
-  // Event ids are the keys by which records are deduplicated, and they are stored in separate files. The
-  // saver adds each such file that is no longer needed to `forgotten`. The caller removes those files once
-  // the checkpoint is durable.
+  // `forgotten` receives the event id files that the new checkpoint no longer needs. These files hold the
+  // deduplication keys that clients supply (see IdFiles). The caller removes the listed files once the
+  // checkpoint is durable.
   StateSaver(RaftGroupState& group, std::vector<ForgottenIds>& forgotten);
 
-  // Continues from the recovered checkpoint and removes other state files. Blocks.
+  // Initializes the saver from the checkpoint that recovery loaded, and removes the state files that this
+  // checkpoint does not use. Performs blocking I/O.
   [[nodiscard]] Status recovered(const SavedState& state);
-  // Makes the next checkpoint save the full state. This is needed after a snapshot or if the state file is
-  // damaged.
+  // Makes the next checkpoint save the full state. This is needed after a snapshot from another node was
+  // installed, or if the state file is damaged.
   void forget_changes() { tracks_changes_ = false; }
 
-  // Records that the partition will be at index `position` of the `partitions` passed to the next begin().
+  // Stores the position that the partition will have in the `partitions` argument of the next begin().
   void listed(PartitionId id, std::size_t position) { saved(id).position = position; }
   // Starts saving. `checkpoint.partitions[i]` must list the synced segments of `partitions[i]`. If
   // `disk_full` is set and the state is small enough, no state file is written. All state then goes into the
@@ -45,14 +46,15 @@ class StateSaver {
   // locates them.
   [[nodiscard]] bool done() const { return done_ && file_.idle() && !file_.is_open() && !file_.has_error(); }
   [[nodiscard]] Errc error() const { return error_; }
-  // The result of writing the checkpoint file. After `unknown`, a restart may find either the old or the new
-  // file.
+  // The result of writing the checkpoint file. `unknown` means that a restart may find either the old or the
+  // new checkpoint file.
   enum class Outcome : std::uint8_t { written, not_written, unknown };
-  // Removes the state file that is no longer needed. Requires done().
+  // Finishes the checkpoint. If `outcome` leaves a state file unused, that file is removed. Requires done().
   void end(Outcome outcome);
   [[nodiscard]] bool saving() const { return checkpoint_ != nullptr; }
-  // Returns the state file's size, which bounds the extra space needed to put all state in the checkpoint
-  // file.
+  // Returns the size of the state file. On a full disk, the state moves from this file into the checkpoint
+  // file (see begin()). The caller therefore adds this size to the disk space that it reserves for the
+  // checkpoint file.
   [[nodiscard]] std::uint64_t file_bytes() const { return durable_.file_bytes; }
   [[nodiscard]] bool idle() const { return checkpoint_ == nullptr && file_.idle(); }
 
@@ -64,8 +66,10 @@ class StateSaver {
   struct SavedPartition {
     std::vector<std::byte> record;  // empty if the partition has not been saved
     std::vector<store::PartitionState::Segment> segments;
-    Offset aborted_from{0};           // aborted transactions with an earlier marker are already saved
-    Offset aborted_until{0};          // this checkpoint saves the markers up to this offset
+    // Aborted transactions whose abort marker is below this offset are already saved.
+    Offset aborted_from{0};
+    // The checkpoint in progress saves the aborted transactions whose abort marker is below this offset.
+    Offset aborted_until{0};
     std::uint64_t round = 0;          // number of the checkpoint that last saved the partition
     std::size_t position = SIZE_MAX;  // position in the checkpoint's partition list, if listed
   };

@@ -1,15 +1,16 @@
 // Proposes the membership changes that add, replace and remove nodes.
 //
-// When a node connects with a new incarnation (the random id of its data), the leader makes it a learner, and
-// its old incarnation loses its vote. The learner catches up from the Raft log or a snapshot and is then
-// promoted to voter.
+// A replica gets a random id, its incarnation, when its directory is created. When a node connects with a new
+// incarnation, the leader makes the node a learner, and the old incarnation loses its vote. The learner
+// catches up from the Raft log or a snapshot and is then promoted to voter.
 //
-// The leader also removes nodes that are being decommissioned. If it is such a node itself, it first
-// transfers leadership. Raft group 0 may remove a node before that node receives the new node list, so
-// followers also request a transfer from a departing leader.
+// The leader also removes nodes that are being decommissioned. If the leader itself is being decommissioned,
+// it first transfers leadership. However, the leader may never receive the node list that marks it for
+// removal, because Raft group 0, which replicates that list, may remove the node first. Followers therefore
+// also request a transfer from a leader that is being decommissioned.
 //
-// A change waits until the previous change and an entry of the current term are committed, and a majority of
-// the remaining voters is reachable.
+// The leader proposes a change only after the previous change and an entry of the current term are committed.
+// A majority of the remaining voters must also be reachable.
 //
 // Threading: the Raft group's CPU core.
 #pragma once

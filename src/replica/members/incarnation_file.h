@@ -1,6 +1,7 @@
-// The `incarnation` file in a Raft group's directory. It stores the incarnation, a random id that
-// distinguishes this replica's data from other data under the same node id. It also stores the state of
-// bootstrap and forced reconfiguration. docs/formats/incarnation.md describes the layout.
+// The `incarnation` file in a Raft group's directory. The incarnation is a random id that is chosen when the
+// directory is created. A node that returns with an empty disk keeps its node id but has a new incarnation,
+// so its peers can detect that the earlier data is gone. The file also stores the progress of bootstrap and
+// of forced reconfiguration. docs/formats/incarnation.md describes the layout.
 #pragma once
 
 #include <string>
@@ -13,23 +14,30 @@
 
 namespace esc::replica {
 
-// Makes this replica the only member of its Raft group. This happens when a standalone node becomes a
-// cluster, or when an operator abandons the other members (docs/decisions/0024).
+// A forced reconfiguration makes this replica the only member of its Raft group, with a new incarnation. An
+// operator requests it to continue without members whose data is lost (docs/decisions/0024). It also happens
+// when a standalone node first starts as part of a cluster. That node has the only copy of the data, so it
+// begins as the only member, and the other nodes join afterward.
 struct ForcedReconfiguration {
   enum class State : std::uint8_t { none, wanted, taken };
-  State state = State::none;  // `wanted` takes effect at the next start; `taken` means done
-  Index through{};            // configuration entries up to this index are ignored
-  Term term{};                // the Raft group's minimum term
+  // `wanted` means that the next startup will apply the reconfiguration. `taken` means that it has been
+  // applied.
+  State state = State::none;
+  Index through{};  // configuration entries up to this index are ignored
+  Term term{};  // At startup, the replica raises its current term to this value if the stored term is lower.
 };
 
 struct IncarnationFile {
   raft::Incarnation incarnation;
-  // The initial members with which this node has promised to bootstrap, if any. An incarnation promises only
-  // once.
+  // The initial members with which this node has promised to bootstrap the Raft group (see membership.h).
+  // Empty if the node has made no promise. The node makes at most one promise per incarnation.
   raft::Configuration pledged;
-  bool lost = false;          // the node had data before, so it may join a cluster but never bootstrap one
+  // True if the node has lost earlier data of this Raft group. It may then join the Raft group but never
+  // bootstrap it.
+  bool lost = false;
   bool bootstrapped = false;  // all members have promised, so `pledged` is the initial configuration
-  ForcedReconfiguration reconfiguration{};  // once taken, `pledged` contains only this node
+  // After a forced reconfiguration has been applied, `pledged` contains only this node.
+  ForcedReconfiguration reconfiguration{};
 };
 
 // Returns a random nonzero incarnation.

@@ -2,22 +2,23 @@
 // cluster.
 //
 // Each replica directory gets a random id, its incarnation, when it is created. A configuration identifies
-// members by node id and incarnation. An empty disk under an old node id is therefore not a member. Its
-// responses do not count, and it receives no messages meant for its predecessor.
+// members by node id and incarnation. A node that returns with an empty disk is therefore not a member. Its
+// responses do not count, and it receives no messages meant for its previous incarnation.
 //
-// To bootstrap, each node waits until every configured voter reports that it is empty (`blank`) and sees the
-// same incarnations. The node then promises, durably and only once, to bootstrap with exactly these members
-// (`pledged`). Bootstrap completes when all have promised. Two nodes thus never bootstrap with different
-// members, even if disks are replaced meanwhile. Any other node waits for a Raft request, which leaders and
-// candidates send only to members.
+// To bootstrap, each node waits until all configured voters report that they have no data (`blank`) and
+// report the same list of incarnations. The node then promises, durably and only once, to bootstrap with
+// exactly these members (`pledged`). Bootstrap completes when all have promised. Two nodes thus never
+// bootstrap with different members, even if disks are replaced meanwhile. A node that has not completed
+// bootstrap becomes a member when it receives a Raft request, because leaders and candidates send requests
+// only to members.
 //
 //   blank --all agree--> pledged --all pledged, or a Raft request--> member
 //     '-----------------------a Raft request--------------------------^
 //
-// A node that has quarantined its data (`lost`) never bootstraps, because that would discard the existing
-// history.
+// A node that has quarantined its data (`lost`) never bootstraps. Its Raft group already exists, and a second
+// bootstrap would discard that Raft group's history.
 //
-// Members also exchange start numbers to detect rolled-back data (starts.h). A rolled-back replica stops
+// Members also detect a replica whose data was rolled back to an old copy (starts.h). Such a replica stops
 // participating, and quarantines its data once another node leads.
 //
 // Threading: the Raft group's CPU core.
@@ -39,7 +40,7 @@ namespace esc::replica {
 struct RaftGroupState;
 class Peers;
 
-// The status that a node sends to its peers in a service message.
+// The status that a node sends to its peers in a service (non-Raft) message.
 struct MemberStatus {
   enum class State : std::uint8_t { blank, pledged, member, lost };
   State state = State::blank;
@@ -50,8 +51,8 @@ struct MemberStatus {
   //   lost     empty
   raft::Configuration members;
   // A Start identifies one run of a replica (starts.h). `starts` lists the sender's recent runs. `remembered`
-  // is the receiver's newest run that the sender knows. Both are sent only to peers that support
-  // kLevelOfStarts.
+  // is the newest Start that the sender has stored for the receiver. Both fields are sent only to peers that
+  // support the feature level kLevelOfStarts.
   std::vector<Start> starts{};
   Start remembered{};
 };
@@ -77,27 +78,29 @@ class Membership {
   [[nodiscard]] raft::Incarnation incarnation() const { return file_.incarnation; }
   // Returns true if the replica has bootstrapped or has any Raft state.
   [[nodiscard]] bool is_member() const { return state() == State::member; }
-  // Returns true if the configuration lists this incarnation and no rollback was detected. A snapshot from
-  // before a disk replacement still lists the old incarnation, whose vote this replica must not use.
+  // Returns true if the configuration lists this replica's incarnation and no rollback was detected. The node
+  // id alone is not enough. After a disk replacement, the replica may install a snapshot that still lists its
+  // previous incarnation as a voter, and it must not act as that voter.
   [[nodiscard]] bool matches_configuration() const;
   // Returns the initial configuration, which has no voters if it is unknown.
   [[nodiscard]] raft::Configuration base() const;
   [[nodiscard]] const ForcedReconfiguration& reconfiguration() const { return file_.reconfiguration; }
-  // Returns the first index after a forced reconfiguration, or 0. Earlier entries and checkpoints contain
-  // invalid configurations and must not be sent to peers.
+  // Returns the first index after the forced reconfiguration, or 0 if there was none. Earlier entries and
+  // checkpoints must not be sent to peers, because they contain configurations that no longer apply.
   [[nodiscard]] Index void_before() const {
     return file_.reconfiguration.state == ForcedReconfiguration::State::taken
                ? file_.reconfiguration.through.next()
                : Index(0);
   }
-  // Returns true if the peer has sent its status, which is required for admission.
+  // Returns true if the peer has sent its MemberStatus. The leader does not add a peer as a member before
+  // that.
   [[nodiscard]] bool heard(NodeId peer) const;
-  // Records that the peer lost acknowledged data, and notifies it.
+  // Marks the peer as having lost acknowledged data, and notifies the peer.
   void distrust(NodeId peer);
   // See Starts::newest_number.
   [[nodiscard]] std::uint64_t newest_start(NodeId node) const { return starts_.newest_number(node); }
-  // Returns true if the peer's configuration has no member in common with the local one. Its data then has an
-  // unrelated history, and this Raft log must not be appended to it.
+  // Returns true if the peer's configuration has no member in common with the local configuration. The two
+  // Raft logs then have unrelated histories, so local entries must not be replicated to the peer.
   [[nodiscard]] bool is_foreign(NodeId peer) const;
 
   // Updates the peer list after RaftGroupOptions::peers has changed.
@@ -115,9 +118,9 @@ class Membership {
   void seen(const raft::Message& message);
   // Returns true if an outgoing message is meant for the incarnation that is connected.
   [[nodiscard]] bool is_for_peer(const raft::Message& message) const;
-  // Sends the local status to the peer in place of a Raft message meant for another incarnation. If the
-  // connection is dead, the send reveals that. If the peer has a new disk, the status shows it that the Raft
-  // group already exists.
+  // Sends the local status to the peer. This replaces a Raft message for which is_for_peer() returned false,
+  // and has two purposes. Sending data detects a dead connection. The status also informs a peer with a new
+  // disk that the Raft group already exists.
   void remind(NodeId peer);
 
   std::uint32_t do_work(Nanos now);
@@ -165,7 +168,7 @@ class Membership {
   FileSaver saver_;
   Starts starts_;
   bool missing_reported_ = false;
-  NodeId known_newer_by_;        // a member that has seen newer data of this node, or 0
+  NodeId known_newer_by_;        // the peer whose status revealed that the local data was rolled back, or 0
   bool led_without_us_ = false;  // a leader's message arrived after the rollback was detected
   std::vector<Peer> peers_;
   Nanos heard_at_ = 0;  // time of the last message from a leader

@@ -1,5 +1,6 @@
-// Reassembles entries that exceed the peer message size. PeerSender sends their bytes in parts, followed by
-// an AppendEntries without a payload, so that heartbeats and votes never wait for a long send.
+// Reassembles Raft log entries that are too large for one peer message. PeerSender sends their bytes (the
+// payload) in parts, and then sends the AppendEntries without a payload. Heartbeats and votes can be sent
+// between the parts, so a large entry does not delay them.
 //
 // Threading: the Raft group's CPU core. Memory: one payload, freed once it is consumed.
 #pragma once

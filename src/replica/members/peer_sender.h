@@ -1,9 +1,9 @@
 // Queues and sends the messages for one peer, with at most one vectored send in flight.
 //
-// Messages without entries have priority, so heartbeats and votes never wait for the disk. Entries are sent
-// directly from the frame ring, whose frames stay pinned during the send. Older entries are read from the
-// WAL. An entry that exceeds the message size is sent in parts, one per send. A full queue drops messages,
-// and Raft retries them.
+// Recent entries are sent directly from memory (FrameRing). Their frames are pinned, which means that the
+// ring does not reclaim them during the send. Older entries are first read from the WAL. Messages without
+// entries have priority, so heartbeats and votes never wait for such a read. An entry that exceeds the
+// maximum message size is sent in parts, one per send. A full queue drops messages, and Raft retries them.
 //
 // Threading: the Raft group's CPU core. Memory: fixed, except for the WAL read buffer. That buffer is
 // allocated when the peer first lags, and grows temporarily for an oversized entry.
@@ -25,7 +25,7 @@ namespace esc::replica {
 
 class PeerSender {
  public:
-  // `message_bytes_max` bounds the entries of one message.
+  // `message_bytes_max` limits the total size of the entries in one message.
   PeerSender(NodeId peer, std::uint32_t message_bytes_max)
       : peer_(peer), message_bytes_max_(message_bytes_max) {}
   PeerSender(const PeerSender&) = delete;
@@ -48,7 +48,7 @@ class PeerSender {
   // Starts the next send when the link is free. Returns the amount of work done.
   std::uint32_t flush(peer::Links& links, const FrameRing& ring, wal::Log& wal, Nanos now);
 
-  // Returns the oldest frame in use by a send, or UINT64_MAX if there is none.
+  // Returns the number of the oldest pinned frame, or UINT64_MAX if there is none.
   [[nodiscard]] std::uint64_t pinned_frame() const {
     return std::min(in_flight_ ? pinned_frame_ : UINT64_MAX, long_.frame);
   }

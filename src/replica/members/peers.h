@@ -24,7 +24,8 @@ class Peers final : private peer::LinkHandler {
 
   // --- node list ---
 
-  // See RaftGroup::set_nodes(). The configured nodes apply while the list is empty.
+  // Sets the cluster's node list (see RaftGroup::set_nodes()). While that list is empty, the nodes from the
+  // configuration file are used.
   void set_nodes(const NodeList& nodes);
   [[nodiscard]] const NodeList& nodes() const { return nodes_; }
 
@@ -33,7 +34,7 @@ class Peers final : private peer::LinkHandler {
   void accept(const peer::Hello& hello, io::AcceptedSocket socket) { links_->accept(hello, socket); }
   [[nodiscard]] const peer::LinkOptions& link_options() const { return links_->options(); }
   [[nodiscard]] bool up(NodeId node) const { return links_->up(node); }
-  // Returns the random id of the peer's data, or 0 if it is unknown.
+  // Returns the peer's incarnation (the random id of its replica directory), or 0 if it is unknown.
   [[nodiscard]] raft::Incarnation incarnation(NodeId node) const {
     return raft::Incarnation(links_->incarnation(node));
   }
@@ -42,8 +43,8 @@ class Peers final : private peer::LinkHandler {
   void set_version_min(FeatureLevel level) { links_->set_version_min(level.value()); }
 
   std::uint32_t do_work(Nanos now);
-  // Connects to all configured nodes if no leader is known for a while, because the node list may be
-  // outdated.
+  // Connects to all nodes in the configuration file if no leader has been known for two seconds. The local
+  // node list may be outdated, and a node that it shows as removed may have rejoined and become the leader.
   void connect_to_all_configured();
   // Returns the last time at which a leader was known. The initial value is the startup time.
   [[nodiscard]] Nanos leader_heard_at() const { return leader_heard_at_; }
@@ -54,11 +55,13 @@ class Peers final : private peer::LinkHandler {
   // --- sending ---
 
   void send(const raft::Message& message);
-  // Queues a small message, which is sent at most once. Returns false if the previous one is unsent.
+  // Queues a small service (non-Raft) message, which is not resent if it is lost. Returns false if the
+  // previous service message to that node has not been sent yet.
   [[nodiscard]] bool queue_service(NodeId to, peer::Service service, ByteView payload);
   // Drops the queued entries after leadership is lost.
   void forget_entries();
-  // Returns the oldest frame in use by a send, or UINT64_MAX if there is none.
+  // Returns the number of the oldest FrameRing frame that is being sent to a peer, or UINT64_MAX if there is
+  // none.
   [[nodiscard]] std::uint64_t pinned_frame() const;
   // Returns the maximum payload size of a message to the node.
   [[nodiscard]] std::uint32_t message_bytes_max(NodeId to) const;
@@ -72,7 +75,8 @@ class Peers final : private peer::LinkHandler {
   void on_link_doubted(NodeId peer) override;
   [[nodiscard]] bool on_other_group_count(std::uint16_t groups) override;
 
-  // Returns the maximum incoming payload size. It must cover the largest frame and still fit in a small ring.
+  // Returns the maximum payload size that this node accepts. The limit is large enough for the largest WAL
+  // frame, and small enough that a payload fits even in a small FrameRing.
   [[nodiscard]] std::uint32_t own_message_bytes_max() const;
   void add(const peer::PeerAddress& peer);
   [[nodiscard]] PeerSender* sender(NodeId peer);

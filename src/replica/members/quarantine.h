@@ -27,7 +27,7 @@ inline constexpr std::string_view kDamageMark = "damaged";
 
 struct Quarantine {
   std::string cause;  // the contents of the marker
-  std::string data;   // the new paths
+  std::string data;   // `data` and `wal` are the paths of the directories after renaming
   std::string wal;
 };
 

@@ -1,13 +1,14 @@
-// Handles a checksum failure in a stored batch or WAL frame at run time (docs/decisions/0020). The replica
-// keeps serving intact data until the other members can continue without it, and then resynchronizes. Used
-// only in a cluster.
+// Handles a checksum failure in a stored batch or WAL frame at run time (docs/decisions/0020). Used only in a
+// cluster. The damaged replica keeps serving its intact data until the other members can continue without
+// this replica. It then resynchronizes from them. The next step depends on the replica's role:
 //
 //   leader, all followers caught up   marks the data for quarantine and restarts
 //   leader, a follower lags           transfers leadership to a node that can serve that follower
 //   follower, all peers connected     requests leadership, then proceeds as the leader
 //
-// Only a leader takes itself out of service. If two replicas are damaged, the second one therefore detects
-// that the first is missing, and waits.
+// A replica takes itself out of service only while it is the leader, because only the leader knows the
+// progress of all members. If two replicas are damaged, the second one therefore waits until the first has
+// caught up again.
 //
 // Threading: the Raft group's CPU core.
 #pragma once
@@ -37,7 +38,8 @@ class Repair {
   void found(std::string_view what);
   [[nodiscard]] bool wanted() const { return !cause_.empty(); }
   [[nodiscard]] bool reading() const { return scrub_.reading(); }
-  // Handles a follower's request for leadership. `tag` is kDamagedHere or kLeaderLeaves.
+  // Handles a follower's request for leadership. `tag` gives the reason. It is kDamagedHere if the follower's
+  // data is damaged, or kLeaderLeaves if this node is being decommissioned.
   void on_request(NodeId from, std::uint64_t tag);
   std::uint32_t do_work(Nanos now);
 

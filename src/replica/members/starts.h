@@ -56,8 +56,9 @@ struct StartsFile {
 void encode_starts(const StartsFile& file, std::vector<std::byte>& out);
 [[nodiscard]] Result<StartsFile> decode_starts(ByteView bytes, const std::string& path);
 
-// The maximum length of StartsFile::own. The oldest start is dropped first. A peer that was disconnected
-// during this many restarts knows only a dropped start, and therefore cannot reveal a rollback.
+// The maximum length of StartsFile::own. The oldest start is dropped first. If this replica restarts this
+// many times while a peer is disconnected, the start that the peer has stored is no longer in the list. That
+// start can then no longer be used to detect a rollback.
 inline constexpr std::size_t kStartsMax = 64;
 
 class Starts {
@@ -71,8 +72,8 @@ class Starts {
   // Returns true once after each new number is saved. The caller then notifies the peers.
   [[nodiscard]] bool take_renewal() { return std::exchange(renewed_, false); }
   [[nodiscard]] const std::vector<Start>& own() const { return saved_.own; }
-  // For this node, returns the highest number that may be on disk. For a peer, returns the durably recorded
-  // number.
+  // Returns the newest start number of `node`. For this node, the result includes a number that may not be
+  // durable yet. For a peer, the result is the number that this node has stored durably.
   [[nodiscard]] std::uint64_t newest_number(NodeId node) const;
   // Returns true if the local data was rolled back. `remembered` is the newest start of this replica that a
   // peer has stored.
@@ -81,13 +82,15 @@ class Starts {
   // Returns the newest start stored for the peer. Its number is 0 if none is stored for this incarnation (the
   // random id of the peer's data).
   [[nodiscard]] Start of(NodeId node, raft::Incarnation incarnation) const;
-  // Stores the newest of a peer's `starts`, unless they show that the peer was rolled back. Without that
-  // exception, the peer could restart until its number was high enough to overwrite the evidence.
+  // Stores the newest of a peer's `starts`. If the list shows that the peer's data was rolled back, the
+  // previously stored start is kept instead. Otherwise, repeated restarts of the peer would raise its start
+  // number until a new start replaced the stored one, which would hide the rollback.
   void remember(NodeId node, raft::Incarnation incarnation, const std::vector<Start>& starts);
   // Marks the incarnation as permanently rolled back because it lost acknowledged data.
   void distrust(NodeId node, raft::Incarnation incarnation);
 
-  // Renews and saves the starts. `heard` is true if a peer is connected and no peer has reported a rollback.
+  // Performs a renewal if one is due, and saves any changes. A renewal requires `heard`, which the caller
+  // sets if a peer is connected and no peer has reported a rollback.
   std::uint32_t do_work(Nanos now, bool heard);
   [[nodiscard]] bool idle() const { return saver_.idle(); }
 
@@ -104,7 +107,9 @@ class Starts {
   bool changed_ = false;
   bool ready_ = false;
   bool renewed_ = false;
-  bool copied_ = false;  // a VM snapshot may have been taken since the last renewal
+  // True if the process was paused since the last renewal. A VM snapshot may have caused the pause, so the
+  // next renewal happens early.
+  bool copied_ = false;
   Nanos save_at_ = 0;
   Nanos worked_at_ = 0;
   Nanos renewed_at_ = 0;

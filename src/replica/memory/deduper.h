@@ -22,24 +22,26 @@ namespace esc::replica {
 struct DeduplicatedBatch {
   ByteView batch;                // the remaining records; the input itself if it had no duplicates
   std::uint32_t duplicates = 0;  // number of dropped records; `batch` is empty if all were dropped
-  Offset first_original{-1};     // offset of the first record's original, if it is a duplicate
-  Offset newest_original{-1};    // highest offset among the originals
+  // If the batch's first record is a duplicate, this is the offset of its original (the earlier record with
+  // the same id).
+  Offset first_original{-1};
+  Offset newest_original{-1};  // highest offset among the originals
 };
 
 class Deduper {
  public:
   Deduper(io::Disk& disk, std::string directory) : files_(disk, std::move(directory)) {}
 
-  // Removes duplicates and marks the remaining ids as pending, with offsets starting at `next`. Call
-  // take_back() if the append fails. Returns busy while an id is being read from disk (retry later), and
-  // io_error if that read failed.
+  // Removes the duplicates from `batch` and adds the remaining ids to dedup::Pending. `next` is the offset
+  // that the first remaining record will get. Call take_back() if the append fails. Returns busy while an id
+  // is being read from disk (retry later), and io_error if that read failed.
   [[nodiscard]] std::expected<DeduplicatedBatch, Errc> remove_duplicates(Partition& partition,
                                                                          PartitionIds& ids, Offset next,
                                                                          ByteView batch,
                                                                          const BatchIds& given, WallMs now);
   void take_back(PartitionIds& ids);
-  // Returns one id per remaining record, with a placeholder for records without one. Valid until the next
-  // remove_duplicates().
+  // Returns the event id of each remaining record. A record that has no id gets a placeholder. The span is
+  // valid until the next remove_duplicates().
   [[nodiscard]] std::span<const dedup::Id> kept() const { return kept_; }
 
   [[nodiscard]] IdFiles& files() { return files_; }

@@ -31,8 +31,9 @@ class DerivedState {
   [[nodiscard]] const Producers& producers() const { return producers_; }
   [[nodiscard]] Branches& branches() { return branches_; }
 
-  // These apply a committed `batch` or `sequence` entry, in log order. The error unsupported means that an
-  // incompatible build wrote the entry.
+  // remember_batch() applies a committed `batch` entry, and remember_sequence() applies a committed
+  // `sequence` entry. Call them in log order. Errc::unsupported means that an incompatible build wrote the
+  // entry.
   [[nodiscard]] Status remember_batch(const EntryRecord& record);
   void remember_sequence(const EntryRecord& record);
   // Discards the state of uncommitted entries.
@@ -42,13 +43,14 @@ class DerivedState {
   // event ids for writing, and adds obsolete event id files to `forgotten`.
   void save(Partition& partition, Index commit, CheckpointPartition& out,
             std::vector<ForgottenIds>& forgotten);
-  // Like save(), but omits producers and aborted transactions, which have their own state records.
+  // Like save(), but omits producers and aborted transactions. An incremental checkpoint (StateSaver) stores
+  // those separately.
   void save_for_state_records(Partition& partition, CheckpointPartition& out,
                               std::vector<ForgottenIds>& forgotten) {
     save_sections(partition, out, forgotten, false);
   }
-  // Replaces the state with that of the checkpoint, whose partitions must exist. `path` appears only in error
-  // messages.
+  // Replaces the state with the state saved in the checkpoint. The partitions that the checkpoint lists must
+  // already exist. `path` appears only in error messages.
   [[nodiscard]] Status load(const Checkpoint& checkpoint, const std::string& path);
 
  private:
@@ -66,7 +68,8 @@ class DerivedState {
 // Extracts the deduplication window from CheckpointPartition::memory. Returns nullopt if it is absent or
 // malformed.
 [[nodiscard]] std::optional<ByteView> event_ids_section(ByteView memory);
-// Extracts PartitionTransactions::forgotten_until from CheckpointPartition::memory.
+// Extracts PartitionTransactions::forgotten_until from CheckpointPartition::memory. Aborted transactions
+// before that offset are no longer listed, because compaction removed their records.
 [[nodiscard]] Offset aborted_forgotten_until(ByteView memory);
 
 }  // namespace esc::replica

@@ -13,7 +13,8 @@
 
 namespace esc::replica {
 
-// Identifies the file of one slice of a deduplication window, usually so that it can be removed.
+// Identifies one event id file, usually so that the file can be removed. A partition's deduplication window
+// is divided into time slices, called generations, and each has one file.
 struct ForgottenIds {
   PartitionId partition;
   std::uint64_t generation = 0;
@@ -32,8 +33,8 @@ class EventIds {
                                                                          const BatchIds& ids);
   // Undoes remove_duplicates() after a failed append.
   void take_back(Partition& partition, const BatchIds& ids);
-  // Returns the entry size for a batch plus the ids kept by the last remove_duplicates(). write() stores
-  // those ids in the entry.
+  // Returns the body size of a Raft log entry that holds a batch of `batch_bytes` and its event ids. These
+  // are the ids that the last remove_duplicates() kept. write() stores them in the entry.
   [[nodiscard]] std::size_t body_bytes(std::size_t batch_bytes) const;
   void write(EntryRecord& record, const DeduplicatedBatch& sifted, const dedup::Limits& limits) const;
   [[nodiscard]] std::span<const dedup::Id> kept() const { return deduper_.kept(); }
@@ -41,8 +42,8 @@ class EventIds {
 
   // --- all replicas ---
 
-  // Adds the ids of a committed batch to the window, or to the transaction `open` if that is not null. Fails
-  // with unsupported if the ids have an unknown format.
+  // Adds the ids of a committed batch to the partition's deduplication window. If `open` is not null, the ids
+  // are added to that open transaction instead. Fails with unsupported if the ids have an unknown format.
   [[nodiscard]] Status remember(Partition& partition, const EntryRecord& record, const wire::BatchView& batch,
                                 OpenTransaction* open);
   // Discards the event ids of a deleted partition and removes their files.

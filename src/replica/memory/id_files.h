@@ -51,7 +51,7 @@ class IdFiles {
 
   // --- lookup ------------------------------------------------------------------------------------
 
-  // Returns the entry if it is cached. Otherwise starts a read and returns null.
+  // Returns the event id entry at `place` if it is cached. Otherwise starts a disk read and returns null.
   const dedup::Entry* read(PartitionId partition, dedup::Place place);
   // Releases the lookup results once the current batch is processed or abandoned.
   void settle() { responses_.clear(); }
@@ -63,9 +63,10 @@ class IdFiles {
 
   // Loads the ids into a window whose state was restored from the checkpoint.
   [[nodiscard]] Status load(io::Files& files, PartitionId partition, dedup::Window& window) const;
-  // Finds the files left by a crash, which are all files except those in `named`.
+  // Finds the files that a crash left behind. Every file that is not listed in `named` counts as such a file.
   [[nodiscard]] Status find_orphan_files(io::Files& files, std::vector<std::string> named);
-  // Removes those files. Call it at the end of recovery, so that a failed start deletes nothing.
+  // Removes the files that find_orphan_files() found. Call it at the end of recovery, so that a failed
+  // startup deletes nothing.
   [[nodiscard]] Status remove_orphan_files(io::Files& files);
 
   [[nodiscard]] const std::string& directory() const { return directory_; }

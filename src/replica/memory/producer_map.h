@@ -67,7 +67,8 @@ class ProducerMap {
   struct Place {
     ProducerKey key;
     ProducerState state;
-    std::uint32_t bucket_next = kNone;  // also links the free slots
+    // next slot in the hash bucket, or in the free list if this slot is unused
+    std::uint32_t bucket_next = kNone;
     std::uint32_t older = kNone;
     std::uint32_t newer = kNone;
     std::uint32_t previous = kNone;  // links within the partition

@@ -46,7 +46,8 @@ struct ProducerBatch {
 
 struct ProducerState {
   std::int16_t epoch = -1;
-  FixedVector<SequencedBatch, kProducerBatchesMax> batches;  // oldest first, never empty in a map
+  // The producer's last batches, oldest first. A state stored in a ProducerMap has at least one.
+  FixedVector<SequencedBatch, kProducerBatchesMax> batches;
   std::uint64_t serial = 0;  // LRU counter assigned by ProducerMap; local to this process
 };
 

@@ -1,11 +1,12 @@
 // The idempotent producer state of a Raft group's partitions.
 //
-// ProducerTable holds the committed state. It depends only on entries and their timestamps, so it is
-// identical on all replicas at the same Raft index. A producer expires from a partition 24 hours of Raft log
-// time after its last batch. A full table evicts the least recently used producer.
+// ProducerTable holds the committed state. This state depends only on Raft log entries and their timestamps,
+// so it is identical on all replicas at the same Raft index. A producer's state in a partition expires 24
+// hours after its last batch. That time is measured by the timestamps of the entries (Raft log time). A full
+// table evicts the least recently used producer.
 //
-// ProducerOverlay holds the leader's uncommitted state. It starts empty in each term, because a leader
-// appends only after all earlier entries are committed.
+// ProducerOverlay holds the leader's uncommitted state. The overlay starts empty in each term, because a new
+// leader appends batches only after all entries of earlier terms are committed.
 //
 // Threading: the Raft group's CPU core. Memory: about 250 bytes per (partition, producer); see ProducerMap.
 #pragma once
@@ -21,7 +22,7 @@
 namespace esc::replica {
 
 // The limit on (partition, producer) pairs per Raft group. It is not configurable, because all replicas must
-// agree.
+// evict the same producers.
 inline constexpr std::uint32_t kProducersMax = 65'536;
 inline constexpr std::uint32_t kPendingProducersMax = 8'192;
 inline constexpr WallMs kProducerExpiryMs = 24 * 3600 * WallMs{1000};
@@ -49,8 +50,8 @@ class ProducerTable {
   [[nodiscard]] bool load(PartitionId partition, ByteView bytes);
   void finish_load();
 
-  // Starts saving the current state, either completely or as the changes since the last call. Then call
-  // save_some() until it returns true.
+  // Starts saving the current state to `out`. Unless `everything` is true, only the producers that changed
+  // since the previous begin_saving() are saved. Afterward, call save_some() until it returns true.
   void begin_saving(StateRecords& out, bool everything);
   [[nodiscard]] bool save_some();
   // Returns the lowest serial number in use. A producer gets a new, higher serial number with each batch, so
@@ -70,8 +71,9 @@ class ProducerTable {
   ProducerMap map_;
   WallMs time_ = 0;  // Raft log time of the last applied batch
   std::uint64_t evicted_ = 0;
-  StateRecords* out_ = nullptr;     // set while saving
-  std::uint64_t saving_above_ = 0;  // the range of serial numbers being saved
+  StateRecords* out_ = nullptr;  // set while saving
+  // The current save covers the producers with serial numbers in (saving_above_, saving_through_].
+  std::uint64_t saving_above_ = 0;
   std::uint64_t saving_through_ = 0;
 };
 
@@ -89,7 +91,7 @@ class ProducerOverlay {
   }
   // Records an appended batch. Requires has_room().
   void add(const ProducerTable& committed, const ProducerBatch& batch);
-  // Drops the producer's entry if all its batches are committed at `index`.
+  // Removes the producer from the overlay if it has no batch after the committed index `index`.
   void committed(const ProducerKey& key, Index index);
   void forget(PartitionId partition) { map_.erase_partition(partition); }
   void clear() { map_.clear(); }
