@@ -91,8 +91,10 @@ struct ClientCaFiles {
 
 // The settings for which [tls] has the defaults, and which a listener can override.
 struct CertificateSettings : IdentityFiles, ClientCaFiles {
-  std::string principal_from;   // for auth::parse_principal_source()
-  std::string principal_rules;  // for auth::PrincipalRules::parse()
+  // The part of a client certificate that names the user. See auth::parse_principal_source().
+  std::string principal_from;
+  // The rules that map a certificate's name to a user. See auth::PrincipalRules::parse().
+  std::string principal_rules;
   friend bool operator==(const CertificateSettings&, const CertificateSettings&) = default;
 };
 
@@ -102,7 +104,7 @@ struct ListenerSecurity : CertificateSettings {
   bool login = false;  // clients must authenticate before any other request
   tls::CertificatePolicy certificates =
       tls::CertificatePolicy::off;  // the policy for client certificates (mTLS)
-  std::string mechanisms;           // for auth::MechanismSet::parse()
+  std::string mechanisms;           // The allowed SASL mechanisms. See auth::MechanismSet::parse().
   [[nodiscard]] bool accepts_anonymous() const {
     return !login && certificates != tls::CertificatePolicy::require;
   }
@@ -138,8 +140,10 @@ struct KafkaConfig : ListenerSecurity {
   bool listen_is_set = false;
   std::optional<HostPort> advertise;  // defaults to `listen` with the bound port
   std::vector<ListenerConfig> listeners;
-  Authorization authorization = Authorization::off;  // the dynamic setting can only be stricter
-  std::string administrators;                        // for auth::parse_group_principals()
+  // The dynamic setting kafka.authorization can select a stricter mode than this, but not a weaker one.
+  Authorization authorization = Authorization::off;
+  // The user groups whose members are administrators. See auth::parse_group_principals().
+  std::string administrators;
 };
 
 // [tls]: the default server certificate and client CAs of all listeners.
@@ -147,7 +151,8 @@ struct TlsConfig : CertificateSettings {
   tls::Version min_version = tls::Version::tls_1_2;
 };
 
-// [oauth]: the issuers whose tokens authenticate clients. The section itself can describe one issuer.
+// [oauth]: the issuers whose tokens authenticate clients. The inherited fields can describe one issuer, and
+// `issuers` lists any others.
 struct OauthConfig : oauth::IssuerConfig {
   std::vector<oauth::IssuerConfig> issuers;
   std::uint32_t session_ms = 12 * 3'600'000;
@@ -171,12 +176,13 @@ struct PeerConfig {
 // [admin]: the HTTP listener.
 struct AdminConfig : IdentityFiles {
   std::optional<HostPort> listen = HostPort{"127.0.0.1", 9644};  // nullopt disables HTTP
-  // If false, the node falls back to another port when the default port is in use.
+  // True if `listen` was set explicitly. Otherwise the node uses another port if the default port is in use.
   bool listen_is_set = false;
   bool tls = false;
 };
 
-// [http]: the access that HTTP allows on a non-loopback address, in addition to metrics and health checks.
+// [http]: selects what HTTP clients may do if the listener has a non-loopback address. Metrics and health
+// checks need neither `allow_read` nor `allow_changes`.
 struct HttpConfig {
   bool allow_read = false;
   bool allow_changes = false;
@@ -197,18 +203,21 @@ struct TopicDefaults {
 
 // [tuning.memory]: the memory budget of one data core. All of it is reserved at startup.
 struct MemoryTuning {
-  std::uint64_t budget_bytes = 64 * kMiB;          // limit for the sum of the four parts below
+  // The limit for the total memory of frames, receive buffers, requests and responses, which are sized below.
+  std::uint64_t budget_bytes = 64 * kMiB;
   std::uint64_t frame_arena_bytes = 24 * kMiB;     // frames that are being written, sent or cached for reads
   std::uint32_t receive_buffer_bytes = 64 * kKiB;  // size of one io_uring provided buffer
   std::uint32_t receive_buffer_count = 64;         // power of two
-  std::uint64_t request_bytes = 16 * kMiB;         // requests spanning buffers, or waiting for their commit
-  std::uint64_t fetch_bytes = 16 * kMiB;           // responses being built or sent
+  // The memory for requests that span several receive buffers or that wait to be committed.
+  std::uint64_t request_bytes = 16 * kMiB;
+  std::uint64_t fetch_bytes = 16 * kMiB;  // responses being built or sent
   [[nodiscard]] std::uint64_t receive_bytes() const {
     return std::uint64_t{receive_buffer_bytes} * receive_buffer_count;
   }
 };
 
-// [tuning.batch]: controls when a Raft group closes its current frame. There is no delay if the disk is idle.
+// [tuning.batch]. While the disk is busy, a Raft group waits for more records before it writes a frame. These
+// settings limit that wait. If the disk is idle, the frame is written immediately.
 struct BatchTuning {
   std::uint32_t events_max = 64;                          // the number of records that ends the wait
   std::uint32_t delay_us = 1000;                          // longest wait for more records; 0 disables it
@@ -227,7 +236,8 @@ struct WalTuning {
 // trimmed. A Raft group starts a checkpoint when it reaches either limit.
 struct CheckpointTuning {
   std::uint32_t interval_ms = 3'000;
-  std::uint64_t bytes = 64 * kMiB;  // applied but not yet checkpointed
+  // The limit for the bytes that have been applied since the last checkpoint.
+  std::uint64_t bytes = 64 * kMiB;
 };
 
 // [tuning.compaction]: the resource limits of log compaction.
@@ -241,10 +251,13 @@ inline constexpr std::array<std::string_view, 4> kDatagramPorts = {"off", "udp",
 
 // [tuning.net]. The datagram path sends small replication messages over UDP, with TCP as the fallback.
 struct NetTuning {
-  bool zero_copy_send = false;  // for large sends to nearby nodes, unless the kernel would copy them anyway
-  bool busy_poll = true;        // lets spinning cores poll the network card
+  // Enables zero-copy for large sends to nearby nodes. A connection returns to ordinary sends if the kernel
+  // reports that it copied the data.
+  bool zero_copy_send = false;
+  bool busy_poll = true;  // lets spinning cores poll the network card
   DatagramBackend datagram_path = DatagramBackend::off;
-  std::string datagram_device;   // defaults to the interface that has the address
+  // The network interface. The default is the interface that has the IP address of the datagram path.
+  std::string datagram_device;
   std::string datagram_address;  // defaults to the device's address, or else the node's peer address
   std::uint16_t datagram_port = 9400;
   bool datagram_zero_copy = false;
@@ -292,11 +305,12 @@ struct LimitTuning {
 
 // [tuning]
 struct TuningConfig {
-  std::uint32_t cores = 0;  // data cores; 0 = let the planner decide
+  // The number of data cores. With 0, the CPU planner in the `topo` module chooses the number.
+  std::uint32_t cores = 0;
   topo::PinMode pin = topo::PinMode::prefer;
   topo::IdleStrategy idle = topo::IdleStrategy::adaptive;
-  std::uint32_t idle_spin_us = 50;     // how long `adaptive` polls before it parks
-  topo::CpuSet cpu_list;               // empty = let the planner choose
+  std::uint32_t idle_spin_us = 50;  // How long an idle core polls before it sleeps, if `idle` is `adaptive`.
+  topo::CpuSet cpu_list;            // empty = let the planner choose
   topo::CpuSet housekeeping_cpu_list;  // empty = let the planner choose
   std::uint32_t retention_check_interval_ms = 30'000;
   MemoryTuning memory;
@@ -370,7 +384,8 @@ struct ConfigSources {
 // line, key, value and accepted values.
 [[nodiscard]] Result<Config> load_config(const ConfigSources& sources);
 
-// Applies TOML text on top of `config`; `origin` names it in messages. Does not call `validate`.
+// Overwrites the fields of `config` that the TOML text sets. Error messages use `origin` as the name of the
+// text. Does not call validate().
 [[nodiscard]] Status apply_config_text(Config& config, std::string_view toml, std::string_view origin);
 
 // Checks ranges that depend on several fields (memory arithmetic, frame and segment sizes, ...).

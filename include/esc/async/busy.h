@@ -7,8 +7,9 @@ namespace esc::async {
 // The interval at which other coroutines poll a busy flag.
 inline constexpr Nanos kOthersPause = 5 * kMillisecond;
 
-// A scope guard that sets a flag while a coroutine does shared work, so that others wait for the result. The
-// flag is cleared even if the coroutine is destroyed early.
+// A scope guard that sets a flag while a coroutine computes a result that other coroutines also need. They
+// wait until the flag is cleared instead of repeating the work. The flag is cleared even if the working
+// coroutine is destroyed early.
 class Busy {
  public:
   explicit Busy(bool& flag) : flag_(flag) { flag_ = true; }

@@ -74,8 +74,9 @@ struct Promise<void> : PromiseBase {
 
 }  // namespace detail
 
-// A lazily started coroutine with a result of type T. Its reference arguments must outlive it, so await it in
-// the expression that creates it.
+// A coroutine that starts when it is awaited and has a result of type T. Arguments that are passed by
+// reference must outlive the Task. To ensure this for temporaries, create and await the Task in the same
+// expression.
 template <class T>
 class [[nodiscard]] Task {
  public:
@@ -175,7 +176,8 @@ class Tasks {
       [[nodiscard]] std::suspend_never initial_suspend() const noexcept { return {}; }
       [[nodiscard]] std::suspend_never final_suspend() const noexcept { return {}; }
       void return_void() {}
-      void unhandled_exception() {}  // running out of memory ends only this task
+      // Ignores the exception, so that std::bad_alloc ends only this task and not the process.
+      void unhandled_exception() {}
 
       Tasks& tasks;
     };

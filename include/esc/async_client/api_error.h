@@ -1,5 +1,5 @@
-// The error type of HTTP requests. It holds the HTTP status, and the error code and message for the response
-// body in the format of Confluent's REST APIs.
+// The error type of HTTP requests. `status` is the HTTP status. `code` and `message` go into the response
+// body, which has the format of Confluent's REST APIs.
 #pragma once
 
 #include <expected>
@@ -24,7 +24,8 @@ template <class T>
 using Outcome = std::expected<T, ApiError>;
 
 [[nodiscard]] std::unexpected<ApiError> reject(unsigned status, int code, std::string message);
-// Uses the status as the error code. An invalid body gets status 422 in REST v2 and 400 in REST v3.
+// Returns an error whose code equals the HTTP status. For an invalid request body, pass 422 in REST v2 and
+// 400 in REST v3.
 [[nodiscard]] std::unexpected<ApiError> reject(unsigned status, std::string message);
 
 // Converts a Kafka error. `what` names the resource, such as "topic orders". `detail` may be empty.

@@ -1,5 +1,5 @@
-// Tracks when a user last changed a topic or consumer group through this node. Caches discard older entries,
-// so that the user sees the change immediately.
+// Tracks when a user last changed a topic or consumer group through this node. Caches discard entries that
+// may predate that change, so that the user sees the change immediately.
 #pragma once
 
 #include <chrono>

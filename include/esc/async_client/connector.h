@@ -1,9 +1,11 @@
 // Opens authenticated connections from this node to the kafka.listen port of any node.
 //
-// During a rolling change, the nodes differ in kafka.tls and in the cluster's secret, so the connector tries
-// TLS and plaintext, and the current and the previous secret. An attacker cannot use the fallback to
-// plaintext: see docs/decisions/0040-peer-tls-pre-shared-key.md.
-// Threading: the server's thread.
+// During a rolling configuration change, nodes can have different values of kafka.tls and different cluster
+// secrets. The connector therefore tries both TLS and plaintext. It also tries both the current and the
+// previous secret. docs/decisions/0040-peer-tls-pre-shared-key.md explains why an attacker cannot exploit the
+// fallback to plaintext.
+//
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <functional>
@@ -34,17 +36,20 @@ class Connector {
   Connector(const Connector&) = delete;
   Connector& operator=(const Connector&) = delete;
 
-  // Opens a connection whose requests the broker authorizes as those of `caller`. The timeout applies to each
-  // step separately. Fails with KafkaLink::kLoginRejected if the broker has none of this node's secrets. If
-  // the node has rejected an HTTP client's OAuth token, `token_failure` passes the reason to the broker,
-  // which logs it.
+  // Opens a connection on which the broker applies the permissions of `caller`. The timeout applies
+  // separately to each step, such as connecting or authenticating. Fails with KafkaLink::kLoginRejected if
+  // the broker accepts neither the current nor the previous secret.
+  //
+  // If this node has rejected an HTTP client's OAuth token, pass the reason in `token_failure`. The broker
+  // logs that reason.
   [[nodiscard]] Task<Result<std::unique_ptr<KafkaLink>>> open(std::string address, Caller caller,
                                                               Nanos timeout,
                                                               std::string_view token_failure = {});
 
   [[nodiscard]] boost::asio::io_context& context() { return context_; }
   [[nodiscard]] std::string own_address() const { return options_.own_address(); }
-  // Returns the node user's password, derived from the current secret, or an empty string without a secret.
+  // Returns the password of the node's internal user (auth::NodeAccess), which is derived from the current
+  // secret. Returns an empty string if there is no secret.
   [[nodiscard]] std::string password() const { return users_.empty() ? "" : users_.front().password; }
 
  private:
@@ -57,7 +62,8 @@ class Connector {
   const ConnectorOptions options_;
   std::vector<auth::NodeAccess> users_;  // from the current secret, then from the previous one
   std::optional<tls::LinkKeys> keys_;
-  std::set<std::string> differing_;  // addresses whose kafka.tls last differed from this node's
+  // The addresses of nodes whose kafka.tls differed from this node's at the last connection.
+  std::set<std::string> differing_;
 };
 
 }  // namespace esc::async_client

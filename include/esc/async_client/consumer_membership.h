@@ -29,7 +29,7 @@ class ConsumerMembership {
   ConsumerMembership(const ConsumerMembership&) = delete;
   ConsumerMembership& operator=(const ConsumerMembership&) = delete;
 
-  // Sends the following heartbeats through this client.
+  // Replaces the client through which future heartbeats are sent.
   void use(std::shared_ptr<Kafka> kafka) { kafka_ = std::move(kafka); }
   // Waits for the first heartbeat response, and fails if the coordinator rejects the member. Transient errors
   // are ignored. Call it once, after construction.

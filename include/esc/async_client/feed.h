@@ -29,30 +29,32 @@ class Feed {
   static constexpr std::int32_t kFetchBytes = 256 * 1024;  // for each Fetch request
 
   struct Options {
-    // If true, a position beyond the end of a partition resets to the end. Every other out-of-range position
-    // resets to the log start offset.
+    // Selects how the feed resets an out-of-range position. By default, reading continues at the log start
+    // offset. If this is true and the position is beyond the end offset, reading continues at the end offset.
     bool restart_at_end = false;
     // If set, the feed also reads partitions that are added to this topic later, from their beginning.
     std::string growing_topic{};
     std::int32_t fetch_bytes = kFetchBytes;
-    std::size_t held_bytes_max = kHeldBytesMax;  // the value 1 disables prefetching
+    // Fetching pauses while the buffer holds at least this many bytes. With the value 1, the feed fetches
+    // only when the buffer is empty.
+    std::size_t held_bytes_max = kHeldBytesMax;
     Isolation isolation = Isolation::read_uncommitted;
   };
   Feed(Kafka& kafka, std::map<PartitionRef, std::int64_t> positions, Options options);
   Feed(const Feed&) = delete;
   Feed& operator=(const Feed&) = delete;
 
-  // Waits for records and returns up to about `bytes_max` bytes, or one record if it is larger. The result is
-  // empty if the timeout expires.
+  // Waits for records and returns up to about `bytes_max` bytes of them. The first record is returned even if
+  // it exceeds that limit. The result is empty if the timeout expires.
   [[nodiscard]] Task<std::vector<ReadRecord>> next(Nanos at_most, std::size_t bytes_max);
   // Makes a waiting next() return early.
   void interrupt() { arrived_.ring(); }
   // Returns the offset after the last record that next() returned from each partition. When the buffer is
   // empty, the positions also advance past transaction markers and aborted records.
   [[nodiscard]] const std::map<PartitionRef, std::int64_t>& positions() const { return given_; }
-  // Lets a slow reader catch up. Discards the buffer, skips ahead so that at most `leave` offsets remain
-  // before the last known end of each partition, and pauses fetching until the time `until`. Returns the
-  // number of skipped offsets.
+  // Lets a slow reader catch up by discarding the buffer and skipping records. Afterward each position is at
+  // most `leave` offsets behind the last known end of its partition. Fetching pauses until the time `until`.
+  // Returns the number of skipped offsets.
   std::int64_t rest(std::chrono::steady_clock::time_point until, std::int64_t leave);
   // Returns true if next() has returned all records before these offsets.
   [[nodiscard]] bool past(const std::map<PartitionRef, std::int64_t>& ends) const;

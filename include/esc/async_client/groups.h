@@ -24,9 +24,9 @@ struct ListedGroup {
   std::string kind;  // the group protocol, "classic" or "consumer"
   std::int32_t coordinator = -1;
 };
-// Returns the consumer groups, sorted by name. Fails if a coordinator is unavailable, because the list would
-// be incomplete. The user of `kafka` may lack the permission for that check, so the check uses `nodes`, a
-// client with the node's own identity.
+// Returns the consumer groups, sorted by name. Also checks that all coordinators are available, and fails
+// otherwise, because the list would be incomplete. That check needs a permission that the user of `kafka` may
+// lack. It therefore uses `nodes`, a client that has the node's own identity.
 [[nodiscard]] Task<Outcome<std::vector<ListedGroup>>> list_groups(Kafka& kafka, Kafka& nodes);
 
 struct GroupMember {
@@ -55,8 +55,8 @@ struct DescribedGroup {
                                                                           const std::string& group);
 
 [[nodiscard]] Task<Outcome<Offsets>> committed_offsets(Kafka& kafka, const std::string& group);
-// The member that commits offsets. The defaults make an administrative commit, which requires an empty
-// consumer group.
+// The member that commits offsets. With the default values, the commit comes from outside the consumer group,
+// as from an admin tool. The consumer group must then have no members.
 struct Committer {
   std::string member{};
   std::int32_t epoch = -1;

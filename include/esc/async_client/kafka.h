@@ -1,5 +1,5 @@
-// The Kafka client through which HTTP handlers reach the brokers. Their requests therefore have the same
-// ACLs, limits and errors as those of any other client.
+// The Kafka client through which HTTP handlers reach the brokers. Because the handlers use the Kafka
+// protocol, they are subject to the same ACLs, limits and errors as any other client.
 //
 // Each request borrows a connection from a pool. The client retries after transient errors, such as those
 // during an election, so requests must be safe to send twice. Threading: the HTTP server's thread.
@@ -33,8 +33,9 @@ struct Place {
   std::string name{};       // the topic or consumer group; also used in error messages
   std::int32_t number = 0;  // the partition index or node id
   std::string address{};    // the node's address; empty to look it up in the metadata
-  // True if the request is not idempotent. A retry can then fail because an earlier attempt succeeded. If any
-  // attempt may have been applied, Kafka::ask() therefore reports a failure as kUnknownOutcome.
+  // True if the request is not idempotent. A retry of such a request can fail just because an earlier attempt
+  // succeeded, so a failure does not prove that nothing changed. Kafka::ask() reports the failure as
+  // kUnknownOutcome if any attempt may have been applied.
   bool changes = false;
 
   [[nodiscard]] static Place any_node() { return {}; }
@@ -84,15 +85,15 @@ class Kafka {
     std::unique_ptr<KafkaLink> link_;  // null while Kafka opens it
   };
 
-  // Brokers authorize each request for `caller`. The connector outlives this object.
+  // Creates a client whose requests have the permissions of `caller`. The connector must outlive this object.
   explicit Kafka(Connector& connector, Caller caller = {},
                  std::shared_ptr<LinkPool> pool = std::make_shared<LinkPool>());
   Kafka(const Kafka&) = delete;
   Kafka& operator=(const Kafka&) = delete;
 
-  // Sends the request, and retries transient errors for up to kTimeout. `code_of` extracts the error code
-  // from a response, and the caller must still check that code in the result. `newest` limits the API
-  // version.
+  // Sends the request, and retries after transient errors for up to kTimeout. `code_of` extracts the error
+  // code from a response. A returned response can still contain an error code, which the caller must check.
+  // `newest` is the highest API version to use.
   template <class Response, class Request>
   [[nodiscard]] Task<Outcome<client::Reply<Response>>> ask(
       Place place, const Request& request, std::function<wire::ErrorCode(const Response&)> code_of,
@@ -108,8 +109,9 @@ class Kafka {
     return ask<Response>(std::move(place), request, nullptr);
   }
 
-  // Returns the brokers and the given topics with their authorized operations, or all topics if `topics` is
-  // null. Missing topics are created if both `may_create` and the broker's configuration allow it.
+  // Returns the metadata of the brokers and of the given topics, including each topic's authorized
+  // operations. A null `topics` selects all topics. Missing topics are created if both `may_create` and the
+  // broker's configuration allow it.
   [[nodiscard]] Task<Outcome<client::Reply<wire::MetadataResponse>>> metadata(
       const std::vector<std::string>* topics, bool may_create = false);
   // Returns the metadata of one topic. Fails if the topic does not exist.
@@ -130,9 +132,10 @@ class Kafka {
   [[nodiscard]] Task<Outcome<void>> perform(const Place& place, KafkaCall& call, std::int16_t newest,
                                             Nanos response_within);
   [[nodiscard]] Task<Outcome<Lease>> find(const Place& place);
-  // Borrows a connection to this node, or to another node if this one has failed recently.
+  // Borrows a connection to the local broker. Uses another node while the local broker is isolated or does
+  // not accept clients.
   [[nodiscard]] Task<Outcome<Lease>> any();
-  // Makes any() prefer other nodes for one second.
+  // Makes any() avoid the node at `address` for one second.
   void avoid(const std::string& address);
   [[nodiscard]] Task<Outcome<std::string>> address_of(const Place& place);
   [[nodiscard]] Task<Outcome<std::string>> leader_of(const Place& place);

@@ -36,7 +36,7 @@ class TypedKafkaCall final : public KafkaCall {
   static_assert(Request::kApi == Response::kApi);
   using CodeOf = std::function<wire::ErrorCode(const Response&)>;
 
-  // The request must outlive the call. Without `code_of`, the response has no error code.
+  // The request must outlive this object. If `code_of` is null, error_code() always returns `none`.
   explicit TypedKafkaCall(const Request& request, CodeOf code_of = nullptr)
       : request_(request), code_of_(std::move(code_of)) {}
 

@@ -26,7 +26,8 @@ namespace esc::async_client {
 struct KafkaCredentials {
   std::string user;
   std::string password;
-  // The user whose ACLs apply (the SASL authorization id), or empty for `user`. Only nodes may set it.
+  // The SASL authorization id, which names the user whose ACLs apply. If it is empty, the ACLs of `user`
+  // apply. Only nodes may set this field.
   std::string acts_for{};
   auth::Hash hash = auth::Hash::sha_256;
   auth::NodeExtensions extensions{};
@@ -39,22 +40,23 @@ class KafkaLink {
   KafkaLink(const KafkaLink&) = delete;
   KafkaLink& operator=(const KafkaLink&) = delete;
 
-  // The broker rejects the TLS key, the user or the password.
+  // The error code that is returned if the broker rejects the TLS key, the user or the password.
   static constexpr Errc kLoginRejected = Errc::not_found;
-  // The broker closed a new connection, as it does if only one side uses TLS.
+  // The error code that is returned if the broker closes a new connection. This happens when one side uses
+  // TLS and the other does not.
   static constexpr Errc kOtherProtocol = Errc::corruption;
 
   // Connects, with TLS if there is a key, and requests the broker's API versions.
   [[nodiscard]] Task<Status> open(Nanos time_limit, std::optional<ops::NodeKey> key);
   // Authenticates by SCRAM. A later call replaces the principal.
   [[nodiscard]] Task<Status> authenticate_sasl(Nanos time_limit, const KafkaCredentials& login);
-  // Returns true if the broker has verified the password. It stays false after a successful
-  // authenticate_sasl() if the broker's release has no SASL support.
+  // Returns true if the broker has verified the password. If the broker runs a release without SASL support,
+  // authenticate_sasl() succeeds but this function still returns false.
   [[nodiscard]] bool is_authenticated() const { return is_authenticated_; }
 
   // Sends the request and decodes the response. Uses the highest common API version, up to `newest`.
   [[nodiscard]] Task<Status> perform(KafkaCall& call, Nanos time_limit, std::int16_t newest);
-  // Does the same for a request of a known type.
+  // Like perform(), but takes a typed request and returns the decoded response.
   template <class Response, class Request>
   [[nodiscard]] Task<Result<client::Reply<Response>>> call(const Request& request, Nanos time_limit,
                                                            std::int16_t newest = INT16_MAX) {

@@ -1,5 +1,6 @@
-// A pool of idle broker connections, which also limits the connections that each user has in use. All users
-// and client addresses of a node share one pool, so its size does not grow with the number of addresses.
+// A pool of idle broker connections. It also limits how many connections each user can borrow at a time. A
+// node has a single pool for all HTTP clients, so the limit on idle connections holds however many users and
+// client IP addresses there are.
 //
 // Threading: the HTTP server's thread.
 #pragma once
@@ -28,9 +29,11 @@ struct Caller {
 
 class LinkPool {
  public:
-  static constexpr std::size_t kLentMax = 512;          // connections in use by one user
-  static constexpr std::size_t kIdleMax = 512;          // above this, the least recently used one is closed
-  static constexpr std::size_t kIdlePerCallerMax = 16;  // for each broker
+  static constexpr std::size_t kLentMax = 512;  // connections in use by one user
+  // The limit for idle connections. Above it, the pool closes the least recently used connection.
+  static constexpr std::size_t kIdleMax = 512;
+  // The limit for one caller's idle connections to one broker.
+  static constexpr std::size_t kIdlePerCallerMax = 16;
 
   // Removes and returns an idle connection that was opened for this caller, or null.
   [[nodiscard]] std::unique_ptr<KafkaLink> take(const Caller& caller, const std::string& broker);
@@ -38,7 +41,8 @@ class LinkPool {
   [[nodiscard]] bool is_exhausted(const Caller& caller) const;
   // Counts one more connection as in use by the caller's user. Call give_back() exactly once afterward.
   void lend(const Caller& caller) { ++lent_[caller.user]; }
-  // Ends the use that lend() has counted, and offers `link` for reuse. Pass null if no connection was opened.
+  // Decrements the count that lend() has incremented, and offers `link` for reuse. Pass null if no connection
+  // was opened.
   void give_back(const Caller& caller, std::unique_ptr<KafkaLink> link);
   void close_idle_since(std::chrono::steady_clock::time_point time);
 

@@ -11,7 +11,8 @@
 
 namespace esc::async_client {
 
-// Returns the offset at which the last `count` records before `ends` begin in each partition.
+// For each partition, counts back `count` records from its offset in `ends`. Returns the offsets at which
+// these records begin.
 [[nodiscard]] Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic,
                                                    const Offsets& ends, std::int64_t count,
                                                    Isolation isolation = Isolation::read_uncommitted);

@@ -19,14 +19,15 @@ namespace esc::async_client {
 // or the log start offsets if the point is not a time. Returns nullopt if `found` lacks a partition.
 [[nodiscard]] std::optional<Offsets> offsets_within(Point point, const Offsets& found, const Offsets& ends);
 
-// Returns the end offsets of `partitions`, or of all partitions if the set is empty. It waits for missing
-// leaders, because a reader would have no defined start in an omitted partition.
+// Returns the end offsets of `partitions`, or of all partitions if the set is empty. If a partition has no
+// leader, the function waits for one. It does not omit the partition, because a reader needs a starting
+// offset in every partition.
 [[nodiscard]] Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
                                              const std::set<std::int32_t>& partitions,
                                              Isolation isolation = Isolation::read_uncommitted);
 
-// Returns the first offset at or after `point` for each partition in `ends`, or the end offset if there is no
-// such record. It waits for missing leaders.
+// Returns, for each partition in `ends`, the offset of the first record at or after `point`. If a partition
+// has no such record, the result is its end offset. If a partition has no leader, the function waits for one.
 [[nodiscard]] Task<Outcome<Offsets>> offsets_of(Kafka& kafka, const std::string& topic, Point point,
                                                 const Offsets& ends);
 

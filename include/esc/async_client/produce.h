@@ -34,9 +34,11 @@ struct Stored {
 // Produces the records with acks=all and returns their results in the same order. An error that affects all
 // records, such as an unknown topic, fails the whole call. Records without a timestamp get `now`.
 //
-// Each record is stored at most once. If its outcome is uncertain, its error code is kUnknownOutcome. A
-// record with an event-id header (a deduplication key) gets its own batch, so that the result for a duplicate
-// is the offset of the original.
+// Each record is stored at most once. If its outcome is uncertain, its error code is kUnknownOutcome.
+//
+// Brokers can deduplicate records by their event-id header. A record with that header is sent in a batch of
+// its own, because a broker reports only one offset per batch. The result for a duplicate is then the offset
+// of the original record.
 [[nodiscard]] Task<Outcome<std::vector<Stored>>> produce(Kafka& kafka, Producers& producers, WallMs now,
                                                          const std::string& topic,
                                                          std::vector<NewRecord> records);

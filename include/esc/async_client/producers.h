@@ -1,7 +1,10 @@
 // A pool of idempotent producer ids. A producer id ensures that a retried batch is stored only once.
 //
-// Sequence numbers must be consecutive in each partition. An HTTP request therefore has exclusive use of a
-// producer, and returns it only if the outcome of every batch is known. Threading: the HTTP server's thread.
+// A producer's sequence numbers must be consecutive in each partition, so only one HTTP request uses a
+// producer at a time. The request returns the producer to the pool only if the outcome of every batch is
+// known. Otherwise the next sequence number would be uncertain.
+//
+// Threading: the HTTP server's thread.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +28,8 @@ struct Producer {
 class Producers {
  public:
   static constexpr std::size_t kIdleMax = 64;
-  // A producer that has written to more partitions than this is not reused, which bounds Producer::next.
+  // A producer that has written to more partitions than this is not reused. This limits the size of the map
+  // Producer::next.
   static constexpr std::size_t kPartitionsMax = 1'000;
 
   Producers() = default;

@@ -66,15 +66,17 @@ struct ReadResult {
   std::int64_t end = 0;    // the high watermark, or the last stable offset for read_committed
 };
 
-// Appends the fetched records at or after `from` to `answer`, until it has `records_max`. Advances
-// `answer.next` past them, and past transaction markers and aborted batches. `isolation` must match the Fetch
-// request. Returns too_large if a decompressed batch exceeds the limit, and corruption if one is malformed.
+// Appends the fetched records at or after the offset `from` to `answer`. Stops when `answer` holds
+// `records_max` records. Advances `answer.next` past the appended records, transaction markers and aborted
+// batches. `isolation` must match the Fetch request. Returns Errc::too_large if a batch is too large to
+// decompress, and Errc::corruption if a batch is malformed.
 [[nodiscard]] Errc take_records(const wire::FetchResponse::Partition& fetched, Isolation isolation,
                                 const PartitionRef& spot, std::int64_t from, std::size_t records_max,
                                 ReadResult& answer);
 
-// Fetches records from the partition's leader. It reads on past aborted records, so the result is empty only
-// at the end of the partition. An offset out of range fails with status 400 and code 40002.
+// Fetches records from the partition's leader. If a response contains only aborted records, the function
+// fetches again. The result is therefore empty only at the end of the partition. An offset out of range fails
+// with status 400 and code 40002.
 [[nodiscard]] Task<Outcome<ReadResult>> read_records(Kafka& kafka, ReadRequest request);
 
 struct Bounds {

@@ -53,8 +53,8 @@ class TopicDirectory {
  public:
   TopicDirectory(Kafka& kafka, const Changes& changes) : kafka_(kafka), changes_(changes) {}
 
-  // Returns a list that is at most `age_max` old. It may be older if the cluster has very many partitions or
-  // does not respond.
+  // Returns the cached list, and first refreshes it if it is older than `age_max`. An older list may be
+  // returned if the cluster has very many partitions or does not respond.
   [[nodiscard]] Task<Outcome<std::shared_ptr<const TopicRows>>> topics(Nanos age_max);
 
  private:

@@ -74,10 +74,10 @@ struct Acl {
   }
 };
 
-// Checks that the ACL can be stored. As in Kafka, a stored ACL need not apply to any request.
+// Checks that the ACL can be stored. As in Kafka, an ACL can be stored even if it can never match a request.
 [[nodiscard]] Status check(const Acl& acl);
-// Checks in addition that its principal and host can match a client, and that its operation fits its
-// resource.
+// Like check(), but also checks that the ACL can match a request. The principal and the host must be possible
+// for a client, and the operation must apply to the resource type.
 [[nodiscard]] Status check_effective(const Acl& acl);
 [[nodiscard]] inline bool has_host_range(const Acl& acl) {
   return acl.host.contains('/');
@@ -85,7 +85,8 @@ struct Acl {
 [[nodiscard]] inline bool is_for_group(const Acl& acl) {
   return acl.principal.starts_with(kGroupPrefix);
 }
-// Delete on the cluster covers every topic, although Kafka does not list it among the cluster's operations.
+// Returns true for an ACL with the Delete operation on the cluster resource. Such an ACL applies to the
+// deletion of every topic, although Kafka does not list Delete among the cluster's operations.
 [[nodiscard]] inline bool is_cluster_delete(const Acl& acl) {
   return acl.type == ResourceType::cluster && acl.operation == Operation::remove;
 }
@@ -104,7 +105,7 @@ struct AclFilter {
 };
 [[nodiscard]] bool matches(const AclFilter& filter, const Acl& acl);
 
-// Returns the form of an IP address that ACLs use, which is the shortest one, in lower case and without port
+// Converts an IP address to the form that ACLs use. This is the shortest form, in lower case and without port
 // or brackets. An IPv4-mapped address becomes IPv4. Returns nullopt for an invalid address.
 [[nodiscard]] std::optional<std::string> canonical_host(std::string_view address);
 

@@ -26,7 +26,7 @@ struct Principals {
   std::string_view user;                  // User:NAME
   std::span<const std::string> groups{};  // Group:NAME
 
-  // Calls `visit` with each of them, and with User:*.
+  // Calls `visit` with the user, with User:* and with each user group.
   void for_each(auto visit) const {
     visit(user);
     visit(kAllUsers);
@@ -36,25 +36,26 @@ struct Principals {
 
 class Authorizer {
  public:
-  // Replaces all ACLs of the principal. Each must have passed check(). A large set takes milliseconds, but
-  // the ACLs of other principals add no cost.
+  // Replaces all ACLs of the principal. Each ACL must have passed check(). Indexing a large set takes
+  // milliseconds. The time does not depend on how many ACLs other principals have.
   void set(std::string_view principal, const std::set<Acl>& rules);
   // Returns true if an ACL names exactly this principal.
   [[nodiscard]] bool has(std::string_view principal) const { return principals_.contains(principal); }
 
-  // Returns Kafka's "authorized operations", with a bit() for each allowed operation among
-  // operations_of(type). The cost grows with the number of user groups, not of ACLs. `host` must come from
-  // canonical_host().
+  // Returns Kafka's "authorized operations" bit field, which is the allowed subset of operations_of(type).
+  // The cost grows with the number of the client's user groups, but not with the number of ACLs. `host` must
+  // come from canonical_host().
   [[nodiscard]] std::uint32_t operations(const Principals& client, std::string_view host, ResourceType type,
                                          std::string_view name) const;
-  // Returns true if the operation is allowed. It may be outside operations_of(type), such as Delete on the
-  // cluster.
+  // Returns true if the operation is allowed. Unlike operations(), this also works for an operation that is
+  // not in operations_of(type), such as Delete on the cluster.
   [[nodiscard]] bool allows(const Principals& client, std::string_view host, ResourceType type,
                             std::string_view name, Operation operation) const {
     return (all_operations(client, host, type, name) & bit(operation)) != 0;
   }
-  // Returns true if the operation may be allowed on some resource of the type, whether or not that resource
-  // exists. It takes microseconds, or milliseconds if DENY ACLs override thousands of allowed names.
+  // Returns true if the ACLs allow the operation for at least one resource name or prefix of this type. The
+  // resource need not exist. The call normally takes microseconds. It takes milliseconds if DENY ACLs
+  // override thousands of ALLOW ACLs.
   [[nodiscard]] bool any_resource(const Principals& client, std::string_view host, ResourceType type,
                                   Operation operation) const;
 
@@ -78,7 +79,8 @@ class Authorizer {
   // The ACLs for one principal, resource type and host, indexed by resource name.
   struct Names {
     ByText<Marks> literals;
-    // Each entry includes the marks of its shorter prefixes. The resource `*` is stored as the empty prefix.
+    // The prefixed ACLs. Each entry also includes the operations of the shorter prefixes that match it. For
+    // example, the entry "ab" includes those of "a". The resource `*` is stored as the empty prefix.
     std::map<std::string, Marks, std::less<>> prefixes;
     std::uint32_t allowed = 0;  // operations that are allowed for at least one name
 
@@ -92,7 +94,8 @@ class Authorizer {
   struct Hosts {
     std::map<std::tuple<ResourceType, std::string>, Names, std::less<>> exact;  // includes the host *
     std::map<std::tuple<ResourceType, IpRange>, Names> ranges;
-    std::set<std::uint8_t> prefix_bits;  // a lookup tries each prefix length that `ranges` uses
+    // The CIDR prefix lengths that occur in `ranges`. A lookup tries each of them.
+    std::set<std::uint8_t> prefix_bits;
   };
 
   [[nodiscard]] std::uint32_t all_operations(const Principals& client, std::string_view host,

@@ -22,9 +22,12 @@ inline constexpr std::size_t kSubjectBytesMax = 4096;
 // The values are the DER tags of GeneralName (RFC 5280, 4.2.1.6).
 enum class AlternativeName : std::uint8_t { dns = 0x82, uri = 0x86 };
 
-// Returns the names of one kind from the DER of a subjectAltName extension, which may be empty. DNS names are
-// in lower case. Returns nothing if the DER is damaged, if a name of that kind is not printable ASCII without
-// blanks, if a URI has no scheme, or if a DNS name has one.
+// Returns the names of the given kind from a DER-encoded subjectAltName extension. If `der` is empty, the
+// result is an empty list. DNS names are converted to lower case.
+//
+// Returns nullopt if the DER is malformed or one of these names is invalid. A valid name consists of
+// printable ASCII characters other than the space. A URI must have a scheme, and a DNS name must not have a
+// scheme.
 [[nodiscard]] std::optional<std::vector<std::string>> alternative_names(std::string_view der,
                                                                         AlternativeName kind);
 

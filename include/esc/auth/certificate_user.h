@@ -18,12 +18,13 @@ enum class PrincipalSource : std::uint8_t { subject, uri, dns };
 // Parses "subject", "uri" or "dns", ignoring case. An empty string means the subject.
 [[nodiscard]] Result<PrincipalSource> parse_principal_source(std::string_view text);
 
-// Returns the user name, or an error for the server log. `subject` and `alternatives` are the DER of the
-// subject and of the subjectAltName extension.
+// Returns the user name, or an error for the server log. `subject` is the DER-encoded subject, and
+// `alternatives` is the DER-encoded subjectAltName extension.
 //
-// The rules are applied to each alternative name of the selected kind. All results must be equal, so the
-// order of the names does not matter. DEFAULT skips a DNS name without a dot, because a host called "admin"
-// is not the user admin.
+// If `source` is `uri` or `dns`, the rules are applied to each alternative name of that kind. All names that
+// match a rule must map to the same user, so their order does not matter. The rule DEFAULT, which returns a
+// name unchanged, skips DNS names without a dot. Otherwise a host called "admin" would authenticate as the
+// user admin.
 [[nodiscard]] Result<std::string> certificate_user(PrincipalSource source, const PrincipalRules& rules,
                                                    std::string_view subject, std::string_view alternatives);
 

@@ -25,7 +25,7 @@ enum class Hash : std::int8_t { sha_256 = 1, sha_512 = 2 };
 // above the maximum would make authentication too slow.
 inline constexpr std::int32_t kIterationsMin = 4096;
 inline constexpr std::int32_t kIterationsMax = 16384;
-// The size of generated salts, including the fake salts of unknown users.
+// The size of generated salts. The fake salt that the server sends for an unknown user has the same size.
 inline constexpr std::size_t kSaltBytes = 16;
 // The maximum length of a user name.
 inline constexpr std::size_t kNameBytesMax = 255;
@@ -56,7 +56,8 @@ struct FormerCredential {
   static void describe(auto& fields, auto& self) { fields(self.credential, self.ends_ms); }
 };
 
-// Computes Hi() of RFC 5802, the slow step, which a client may run itself. As in Kafka, the password is not
+// Computes the salted password with the function Hi() of RFC 5802. This is the slow part of derive(). A
+// client may compute this value and send it instead of the password. As in Kafka, the password is not
 // normalized with SASLprep.
 [[nodiscard]] std::string salted_password(Hash hash, std::string_view password, std::string_view salt,
                                           std::int32_t iterations);

@@ -16,11 +16,11 @@ struct IpRange {
   std::uint8_t prefix_bits = 0;
   std::array<std::uint8_t, 16> bytes{};  // the bits after the prefix are 0; IPv4 uses the first four bytes
 
-  // Returns the range that contains only this address. An IPv4-mapped IPv6 address counts as IPv4, and a zone
-  // is ignored.
+  // Returns the range that contains only this address. An IPv4-mapped IPv6 address counts as IPv4. An IPv6
+  // zone suffix, such as %eth0, is ignored.
   [[nodiscard]] static std::optional<IpRange> of_address(std::string_view address);
-  // Parses ADDRESS/BITS. As in Kafka, the address may have bits after the prefix, and must not be
-  // IPv4-mapped.
+  // Parses ADDRESS/BITS. As in Kafka, nonzero host bits are accepted (10.0.0.1/8), and IPv4-mapped IPv6
+  // addresses are rejected.
   [[nodiscard]] static std::optional<IpRange> parse(std::string_view cidr);
 
   // Returns the enclosing range with prefix length `bits`, which must not exceed prefix_bits.

@@ -1,5 +1,5 @@
-// The internal user with which a node's HTTP services authenticate to brokers. Every node derives its name
-// and password from the cluster secret, so it is not stored with the other users.
+// The internal user as which a node's HTTP services authenticate to brokers. This user is not stored with the
+// other users. Instead, every node derives the user name and the password from the cluster secret.
 #pragma once
 
 #include <string>
@@ -14,14 +14,14 @@ struct NodeAccess {
   std::string password;
 };
 inline constexpr std::string_view kNodeUserPrefix = "__node-";
-// A client with this id may begin SCRAM on any listener. If the listener does not offer that mechanism, only
-// a node can complete it.
+// The Kafka client id of a node's HTTP services. A client with this id may begin SCRAM even on a listener
+// that does not offer SCRAM. On such a listener, authentication succeeds only for the internal user.
 inline constexpr std::string_view kNodeClientId = "escd-http";
 // The reserved user name under which an HTTP service acts for an unauthenticated client.
 inline constexpr std::string_view kNobody = "ANONYMOUS";
 
-// Derives the name and password, which is as slow as derive(). `secret` must not be empty, so a standalone
-// node passes a random one.
+// Derives the user name and the password. This takes milliseconds, like auth::derive(). `secret` must not be
+// empty. A standalone node has no cluster secret and passes a random value.
 [[nodiscard]] NodeAccess node_access(std::string_view secret);
 
 }  // namespace esc::auth

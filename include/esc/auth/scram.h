@@ -28,10 +28,12 @@ inline constexpr std::size_t kNonceBytes = 16;  // random bytes in a client's no
 // A bug that tests can inject; see esc/base/bug_injection.h.
 enum class InjectedBug : std::uint8_t {
   none,
-  nonce_by_suffix  // checks only the server's part of the nonce that the client repeats
+  // When the client sends the combined nonce back, the server checks only the part that it generated itself.
+  nonce_by_suffix
 };
 
-// The extensions that a node's internal client adds to its first message. The client proof covers them.
+// The SCRAM extensions that a node's internal client adds to its first message. The client proof is computed
+// over that message, so the server detects any tampering with them.
 struct NodeExtensions {
   // The IP address of the HTTP client for which the node connects. Brokers honor it only for the node user
   // (node_access.h).
@@ -82,8 +84,8 @@ class ScramServer {
 };
 
 // Returns a fake credential that no password matches, so that clients cannot find out whether a user exists.
-// Its salt depends only on `key` and the name. `key` must therefore be secret, equal on all nodes and stable
-// across restarts.
+// The fake salt depends only on `key` and `name`. A salt that varied or was predictable would reveal the
+// fake. `key` must therefore be secret, equal on all nodes and stable across restarts.
 [[nodiscard]] Credential unknown_user(Hash hash, std::string_view key, std::string_view name,
                                       std::int32_t iterations = kIterationsMin);
 

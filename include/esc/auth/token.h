@@ -65,7 +65,8 @@ struct SkippedKey {
 struct TokenRules {
   std::string issuer{};
   std::string audience{};
-  // A claim is a member of the token with exactly this name, or else a path such as realm_access.roles.
+  // The next two fields name claims. A name is first looked up as a top-level JSON member of the token. If
+  // there is no such member, the name is read as a dotted path, such as realm_access.roles.
   std::string claim = "sub";          // the claim that holds the user name
   std::string groups_claim{};         // the claim that holds the user groups; if empty, none are read
   std::string prefix{};               // prepended to the names of the user and the user groups
@@ -79,12 +80,13 @@ struct Token {
   std::string issuer{};
 };
 
-// Validates a token. Fails with Errc::not_found if the only problem is that its key is missing from `keys`,
-// so refreshing the keys may help. It cannot help with any other error.
+// Validates a token. Fails with Errc::not_found if the only problem is that the signing key is missing from
+// `keys`. Only after this error is it useful to refresh the keys and try again.
 [[nodiscard]] Result<Token> check_token(std::string_view text, const TokenKeys& keys, const TokenRules& rules,
                                         WallMs now);
 
-// Returns the token's iss without verifying the token, so that the caller can select keys and rules.
+// Returns the token's issuer (the `iss` claim) without verifying the token. The caller uses the issuer to
+// select the keys and the rules.
 [[nodiscard]] std::string unverified_issuer(std::string_view text);
 
 // --- OpenID Connect -----------------------------------------------------------------------------------
@@ -97,7 +99,8 @@ struct IdToken {
 
 // True if the ID token lacks a claim that check_id_token() would use.
 [[nodiscard]] bool needs_user_info(std::string_view text, const TokenRules& rules);
-// Adds the checks of OpenID Connect Core 3.1.3.7 and 5.3.2 to check_token(). The audience is the client id.
+// Validates an ID token like check_token(), and also applies sections 3.1.3.7 and 5.3.2 of OpenID Connect
+// Core. `rules.audience` must be the OAuth client id.
 [[nodiscard]] Result<Token> check_id_token(const IdToken& token, const TokenKeys& keys,
                                            const TokenRules& rules, WallMs now);
 

@@ -24,11 +24,12 @@ inline constexpr std::size_t kGroupBytesOfTokenMax = 16 * 1024;  // limit on the
 [[nodiscard]] Status check_group_name(std::string_view name);
 // Returns "Group:NAME" for each name.
 [[nodiscard]] std::vector<std::string> group_principals(const std::vector<std::string>& names);
-// Returns the names in "Group:a;Group:b". Semicolons separate them, as in Kafka's super.users, because LDAP
-// names contain commas.
+// Parses a list such as "Group:a;Group:b" and returns the user group names. The separator is a semicolon, as
+// in Kafka's super.users, because LDAP names contain commas.
 [[nodiscard]] Result<std::vector<std::string>> parse_group_principals(std::string_view text);
 
-// Encodes names as one base64 string, for a SCRAM extension or a cookie. A name contains no line feed.
+// Encodes names as one base64 string, for a SCRAM extension or a cookie. The names must not contain line
+// feeds.
 [[nodiscard]] std::string encode_names(const std::vector<std::string>& names);
 [[nodiscard]] std::optional<std::vector<std::string>> decode_names(std::string_view text);
 

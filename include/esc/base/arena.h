@@ -56,7 +56,8 @@ class Arena {
     used_ = start + bytes;
     return block_.data() + start;
   }
-  // Allocates from a new block. Later allocations use whichever block has more room, to limit waste.
+  // Allocates from a new block. To limit waste, later allocations use either the old or the new block,
+  // whichever has more free space.
   [[nodiscard]] std::byte* take_from_new_block(std::size_t bytes) {
     const std::span<std::byte> block = room_->more(bytes);
     if (block.data() == nullptr) return nullptr;

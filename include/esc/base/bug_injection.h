@@ -1,7 +1,8 @@
-// Deliberate bugs that the simulator injects to prove that its checkers detect them.
+// Deliberate bugs, which the simulator injects to prove that the checkers detect such bugs.
 //
-// Injection works only in the simulator and tests. escd defines kBugInjectionEnabled as false, so every
-// comparison with a BugInjection is false and the linker removes the code that it guards.
+// Injection works only in the simulator and in tests. The code of each bug is guarded by an equality test on
+// a BugInjection. escd defines kBugInjectionEnabled as false, which makes all these tests false. The linker
+// then removes the code of the bugs from escd.
 #pragma once
 
 namespace esc {

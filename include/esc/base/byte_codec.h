@@ -12,7 +12,7 @@ namespace esc {
 
 class ByteWriter {
  public:
-  // Appends to `out`, whose capacity is kept by the caller between uses.
+  // Creates a writer that appends to `out`. The caller can reuse the vector to avoid allocations.
   explicit ByteWriter(std::vector<std::byte>& out) : out_(out) {}
 
   template <std::integral T>
@@ -53,7 +53,8 @@ class ByteReader {
   }
   [[nodiscard]] ByteView blob() { return bytes(number<std::uint32_t>()); }
   [[nodiscard]] std::string text() { return std::string(as_text(blob())); }
-  // Reads a u32 element count. Fails and returns 0 if fewer than `bytes_each` bytes per element remain.
+  // Reads a u32 element count. `bytes_each` is the minimum size of an element. If the remaining input is too
+  // short for that many elements, sets failed() and returns 0.
   [[nodiscard]] std::uint32_t count(std::size_t bytes_each) {
     const auto n = number<std::uint32_t>();
     if (bytes_each != 0 && n > (bytes_.size() - position_) / bytes_each) failed_ = true;

@@ -1,7 +1,7 @@
-// Strong integer types: an Offset cannot be passed where an Index is meant.
+// Strong integer types, which prevent mistakes such as passing an Offset to a function that expects an Index.
 //
-// `Strong` is ordered, hashable, incrementable and explicitly convertible; nothing more. Use
-// `.value()` at the edges (wire, disk, printing).
+// A `Strong` value supports only comparison, hashing, addition, subtraction and explicit conversion. Use
+// value() to get the plain integer for serialization or printing.
 #pragma once
 
 #include <compare>
@@ -25,7 +25,8 @@ class Strong {
   }
   [[nodiscard]] constexpr Strong next() const { return Strong(static_cast<Rep>(value_ + 1)); }
   [[nodiscard]] constexpr Strong prev() const { return Strong(static_cast<Rep>(value_ - 1)); }
-  // Distance and displacement in the representation's unit.
+  // Adding or subtracting a plain integer gives a Strong. Subtracting two Strong values gives a plain
+  // integer.
   friend constexpr Strong operator+(Strong a, Rep n) { return Strong(static_cast<Rep>(a.value_ + n)); }
   friend constexpr Strong operator-(Strong a, Rep n) { return Strong(static_cast<Rep>(a.value_ - n)); }
   friend constexpr Rep operator-(Strong a, Strong b) { return static_cast<Rep>(a.value_ - b.value_); }
@@ -40,10 +41,12 @@ using Offset = Strong<struct OffsetTag, std::int64_t>;   // Kafka record offset 
 using Lsn = Strong<struct LsnTag, std::uint64_t>;        // WAL frame sequence number; 0 = none
 using NodeId = Strong<struct NodeIdTag, std::uint32_t>;  // cluster member; 0 = none
 using RaftGroupId = Strong<struct RaftGroupIdTag, std::uint32_t>;  // Raft group
-using CoreId = Strong<struct CoreIdTag, std::uint32_t>;            // index of a data core, dense from 0
+// The index of a data core (an event loop thread). Cores are numbered consecutively from 0.
+using CoreId = Strong<struct CoreIdTag, std::uint32_t>;
 // index of a client listener on a node, from 0
 using ListenerId = Strong<struct ListenerIdTag, std::uint32_t>;
-// A cluster-wide topic partition number. Raft group 0 allocates them consecutively and never reuses one.
+// Identifies a partition among all topics of the cluster. Raft group 0 allocates these ids consecutively and
+// never reuses one.
 using PartitionId = Strong<struct PartitionIdTag, std::uint32_t>;
 
 }  // namespace esc

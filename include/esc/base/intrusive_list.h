@@ -73,7 +73,7 @@ class IntrusiveList {
     static_cast<ListNode<T>&>(element).unlink();
     return element;
   }
-  // Calls f(T&) for each; f may unlink the element it is given, but no other.
+  // Calls f(T&) for each element. `f` may unlink the current element, but no other element.
   template <class F>
   void for_each(F&& f) {
     for (ListNode<T>* node = head_.next_; node != &head_;) {

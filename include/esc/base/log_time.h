@@ -1,7 +1,9 @@
-// Log time is a replicated clock, derived from the timestamps that leaders put in Raft log entries. It does
-// not go backward when the leaders' clocks differ slightly. It does go back if it is more than
-// kLogTimeAheadMax ahead of a new entry, which happens after a majority of the clocks was wrong and has been
-// corrected.
+// Log time is a replicated clock, derived from the timestamps that leaders put in Raft log entries. It is
+// normally the highest timestamp so far, so it does not go backward when the leaders' clocks differ slightly.
+//
+// There is one exception. If log time is more than kLogTimeAheadMax ahead of a new entry's timestamp, it is
+// reset to that timestamp. This happens when the clocks of a majority of the nodes were far ahead and have
+// been corrected.
 #pragma once
 
 #include <algorithm>
@@ -12,8 +14,8 @@ namespace esc {
 
 inline constexpr WallMs kLogTimeAheadMax = 3'600'000;
 
-// Returns whether `time` is more than kLogTimeAheadMax ahead of the entry timestamp `stamp`. Callers then
-// measure the age of state recorded at `time` from `stamp` instead.
+// Returns true if `time` is more than kLogTimeAheadMax ahead of the entry timestamp `stamp`. In that case
+// `time` came from a wrong clock. Callers treat state that is dated `time` as if it were dated `stamp`.
 [[nodiscard]] constexpr bool was_far_ahead(WallMs time, WallMs stamp) {
   return time > stamp && time - stamp > kLogTimeAheadMax;
 }

@@ -22,8 +22,9 @@ struct Point {
   // Parses one of kForms, or Kafka's "earliest" and "latest". Returns nullopt for other text.
   [[nodiscard]] static std::optional<Point> parse(std::string_view text, WallMs now);
 
-  // Resolves the position to an offset in a partition whose end offset is `end`. `found` is the partition's
-  // first offset. For Kind::time, it is the first offset at or after that time, or -1 if there is none.
+  // Resolves the position to an offset in a partition whose end offset is `end`. For Kind::time, `found` must
+  // be the first offset at or after that time, or -1 if there is none. For the other kinds, `found` must be
+  // the log start offset.
   [[nodiscard]] std::int64_t within(std::int64_t found, std::int64_t end) const;
 };
 

@@ -1,6 +1,7 @@
-// A small deterministic generator (xoshiro256**) with forked streams: each component of a node gets
-// its own stream from one seed, so that adding a draw in one does not shift the others.
-// Not for secrets.
+// A small deterministic random number generator (xoshiro256**). Do not use it for secrets.
+//
+// Each component of a node gets its own generator, which fork() derives from a common seed. If one component
+// draws an additional number, the numbers of the other components stay the same.
 #pragma once
 
 #include <cstdint>

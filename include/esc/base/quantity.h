@@ -13,8 +13,9 @@ namespace esc {
 [[nodiscard]] std::optional<std::int64_t> parse_size(std::string_view text);
 inline constexpr std::string_view kSizeUnits = "B, KiB, MiB, GiB, TiB, kB, MB, GB, TB";
 
-// Parses "10ms" or "7d" into a count of `unit_ns`, which is also the unit of a bare number. Returns nullopt
-// on invalid text, overflow or a fractional result (such as "500us" in milliseconds).
+// Parses a duration such as "10ms" or "7d". The result is in units of `unit_ns` nanoseconds. A number without
+// a suffix is taken to be in these units already. Returns nullopt on invalid text, overflow or a fractional
+// result (such as "500us" in milliseconds).
 [[nodiscard]] std::optional<std::int64_t> parse_duration(std::string_view text, std::int64_t unit_ns);
 inline constexpr std::string_view kDurationUnits = "us, ms, s, min, h, d";
 

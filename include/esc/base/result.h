@@ -1,8 +1,8 @@
-// Results of fallible calls.
+// The result types of functions that can fail.
 //
-// Hot paths return `std::expected<T, Errc>`: one byte, no allocation.
-// Cold paths (startup, configuration, recovery, tools) return `Result<T>`, whose `Error` carries a
-// sentence for the operator: it names the cause and the fix.
+// Hot paths return `std::expected<T, Errc>`, whose error takes one byte and needs no allocation. Cold paths
+// (startup, configuration, recovery, tools) return `Result<T>`. Its `Error` has a message for the operator
+// that gives the cause and the fix.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,8 @@
 
 namespace esc {
 
-// One table of error codes. A code exists only if some caller reacts to it.
+// The error codes that all modules share. Add a code only if a caller must handle it differently from the
+// others.
 enum class Errc : std::uint8_t {
   ok = 0,
   invalid_argument,  // the operator or client made an invalid request
@@ -36,8 +37,8 @@ enum class Errc : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(Errc code);
 
-// Maps a positive errno value. ENOSPC and EDQUOT become no_space, ENOENT not_found, EEXIST
-// already_exists, everything unknown io_error.
+// Converts a positive errno value. ENOSPC and EDQUOT become no_space, ENOENT becomes not_found, and EEXIST
+// becomes already_exists. Unknown values become io_error.
 [[nodiscard]] Errc errc_from_errno(int errno_value);
 
 struct Error {

@@ -1,4 +1,4 @@
-// Decodes text files as editors and shells save them.
+// Decodes text files in the encodings that editors and shells commonly write.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace esc {
 
 // Removes leading and trailing spaces, tabs and line breaks.
 [[nodiscard]] std::string_view strip_blanks(std::string_view text);
-// Changes only ASCII letters.
+// Converts ASCII letters to lower case and leaves all other bytes unchanged.
 [[nodiscard]] std::string lower_case(std::string_view text);
 // Appends a Unicode character in UTF-8.
 void append_code_point(std::string& out, std::uint32_t code);

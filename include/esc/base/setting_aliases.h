@@ -1,5 +1,6 @@
-// Configuration keys and dynamic settings that have two names. Documentation and messages use the standard
-// name. Stored state and output that programs read keep the released name, which earlier releases know.
+// Configuration keys and dynamic settings that have two names. The `standard` name is the current one, and
+// appears in documentation and messages. The `released` name is the one that earlier releases use. For
+// compatibility, it still appears in stored state and in machine-readable output.
 #pragma once
 
 #include <array>

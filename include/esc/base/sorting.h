@@ -1,5 +1,5 @@
-// A stable sort whose algorithm is compiled once. The standard algorithms instantiate dozens of functions for
-// each comparison, which is not worth it for the lists that the API returns.
+// A stable sort whose algorithm is compiled only once. The standard algorithms instantiate dozens of
+// functions for each comparator type. They run faster, but the lists in API responses do not need that speed.
 #pragma once
 
 #include <cstddef>

@@ -29,7 +29,8 @@ enum class StateTable : std::uint8_t {
 
 class StateRecords {
  public:
-  // `append_value(std::vector<std::byte>&)` appends the value.
+  // Adds a record for `key`. The callback `append_value(std::vector<std::byte>&)` must append the encoded
+  // value to the vector.
   void put(StateTable table, ByteView key, auto&& append_value) {
     const std::size_t start = bytes_.size();
     ByteWriter writer(bytes_);
@@ -47,7 +48,8 @@ class StateRecords {
   }
 
   void set_budget(std::uint64_t bytes) { budget_ = static_cast<std::int64_t>(bytes); }
-  // Deducts work from the budget, expressed as the equivalent number of bytes written.
+  // Deducts `bytes` from the budget. For work that writes nothing, such as a lookup, pass the number of bytes
+  // that would take equally long to write.
   void charge(std::uint64_t bytes) { budget_ -= static_cast<std::int64_t>(bytes); }
   [[nodiscard]] bool budget_used() const { return budget_ <= 0; }
 
@@ -58,10 +60,12 @@ class StateRecords {
   std::int64_t budget_ = 0;
 };
 
-// Saves an ordered map with text keys incrementally, while its owner keeps changing it. The result is the
-// state at begin(), because an unsaved entry is saved just before it changes.
+// Saves an ordered map with text keys in several steps. The map's owner may change the map between the steps.
+// If an entry is about to change and has not been saved yet, before_change() saves it first. The output
+// therefore shows the map as it was when begin() was called.
 //
-// `append(key, std::vector<std::byte>&)` appends the current value of a key, or nothing if the key is absent.
+// The callback `append(key, std::vector<std::byte>&)` must append the current value of the key to the vector.
+// It must append nothing if the key is not in the map.
 class MapSaver {
  public:
   explicit MapSaver(StateTable table) : table_(table) {}
@@ -73,8 +77,9 @@ class MapSaver {
     if (out_ != nullptr && (everything_ ? kept >= next_ : unsaved_.erase(kept) > 0)) put(kept, append);
   }
 
-  // Begins to save all entries, or those that changed since the last begin(). The first call must save all.
-  // The owner then calls save_some() until that returns true.
+  // Starts a save. If `everything` is false, the save includes only the entries that have changed since the
+  // previous begin(). `everything` must be true in the first call. After begin(), call save_some() until it
+  // returns true.
   void begin(StateRecords& out, bool everything) {
     tracking_ = true;
     out_ = &out;
@@ -105,8 +110,8 @@ class MapSaver {
  private:
   static constexpr std::uint64_t kLookupCost = 128;
 
-  // The empty key is reserved for the table's header. Entry keys get a one-byte prefix, so that an entry with
-  // an empty key cannot collide with the header.
+  // Writes the record of one map entry. The record's key is the map key with the prefix '/'. Without the
+  // prefix, an empty map key would collide with the table's header, which is stored under the empty key.
   void put(std::string_view key, const auto& append) {
     key_.assign(1, '/').append(key);
     out_->put(table_, as_bytes(key_), [&](std::vector<std::byte>& bytes) { append(key, bytes); });
@@ -118,7 +123,7 @@ class MapSaver {
   std::set<std::string, std::less<>> unsaved_;  // keys changed before begin() and not saved yet
   StateRecords* out_ = nullptr;                 // null unless a save is in progress
   bool everything_ = false;
-  std::string next_;  // with `everything_`: the first key that is not saved yet
+  std::string next_;  // The key at which save_some() continues. It is used only if `everything_` is true.
   std::string key_;
 };
 

@@ -19,8 +19,9 @@ namespace esc {
 
 enum class TextPlace : std::uint8_t { json, label, line };
 
-// take_escaped() removes the next piece from the non-empty `text` and returns its output form. The result is
-// either a view of characters that need no escaping, or one escaped character stored in `room`.
+// take_escaped() removes a prefix from `text`, which must not be empty, and returns the output for that
+// prefix. The prefix is either a run of characters that need no escaping, or a single character that does. In
+// the second case, the returned view points to the escape sequence in `room`.
 using EscapeRoom = std::array<char, 24>;
 [[nodiscard]] std::string_view take_escaped(TextPlace place, std::string_view& text, EscapeRoom& room);
 
@@ -32,8 +33,8 @@ void append_escaped(std::string& out, TextPlace place, std::string_view text);
 // Decodes the \xHH escapes in user input, which may have been copied from shown() or JSON output.
 [[nodiscard]] std::string typed(std::string_view text);
 
-// Escapes invalid UTF-8 bytes as \xHH for a response to a client. Many clients reject a whole response, or
-// fail, on one invalid byte.
+// Escapes invalid UTF-8 bytes as \xHH for a response to a client. A single invalid byte makes many clients
+// fail or reject the whole response.
 [[nodiscard]] std::string utf8(std::string_view name);
 // Reverses utf8() for a name that a client sends back.
 [[nodiscard]] std::string unescape_client_name(std::string_view text);

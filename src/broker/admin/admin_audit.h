@@ -10,8 +10,8 @@
 
 namespace esc::broker {
 
-// Writes one entry with the outcome for each admin request, or for each ACL of an ACL change. Entries never
-// contain passwords or stored credentials.
+// Writes one audit entry for each admin request, including its outcome. A request that changes ACLs gets one
+// entry per ACL instead. Entries never contain passwords or stored credentials.
 void audit_admin_requests(CoreContext& context, const ClientIdentity& client,
                           std::span<const CatalogRequest> admin_requests);
 

@@ -25,46 +25,59 @@ struct AdminCall : Call, ListNode<AdminCall> {
 
   Request* request = nullptr;  // null if the call does not come from a local client
   ClientIdentity client{};     // a copy, because the connection may close first
-  // ClusterView::authorization_changed_at() when the client was authorized. It is nullopt if the call needs
-  // no authorization.
+  // The version of the permissions with which the client was authorized, as returned by
+  // ClusterView::authorization_changed_at(). It is nullopt if the call needs no authorization.
   std::optional<Index> authorization_known{};
   bool validate_only = false;
   bool automatic = false;  // automatic topic creation, which does not wait for a controller election
   std::vector<CatalogRequest> admin_requests;
-  Finish finish = nullptr;  // runs on the origin core, after which the call is deleted
-  // State of AdminQueue.
-  // `cursor` is the position of the next admin request to validate and propose.
+  // The completion callback. It runs on the core that submitted the call. The call is deleted afterward.
+  Finish finish = nullptr;
+  // AdminQueue uses the following fields.
+  //
+  // `cursor` is the position in `admin_requests` of the next request to validate and propose.
   std::size_t cursor = 0;
   std::size_t committed = 0;  // the number of admin requests whose outcome is final
-  std::size_t expected = 0;   // the value of `committed` once `last_index` is committed
-  replica::CommitWaiter led;  // waits for confirmation of leadership while `asking` is set
+  // The value that `committed` will have when the Raft log entry at `last_index` is committed.
+  std::size_t expected = 0;
+  // Waits for a majority to confirm that this node is still the leader. `asking` is true during the wait.
+  replica::CommitWaiter led;
   bool asking = false;
-  // The index in Raft group 0 that must be applied before the reply, normally that of the last proposal.
+  // The reply waits until Raft group 0 has applied its log up to this index. This is normally the index of
+  // the call's last proposal.
   Index last_index;
   Term term;                     // the term of the proposals; 0 before the first
   Nanos lost_leadership_at = 0;  // when this node was deposed with a proposal in flight
   bool was_applied = false;
-  Nanos known_since = 0;  // when all local cores had applied the change; 0 until then
-  // When the call revoked a permission (io::Clock::since_boot()), or 0 if it revoked none. The response waits
-  // until the revocation is in effect on all nodes.
+  // The time at which all cores of this node had applied `last_index`, or 0 if they have not yet. The timeout
+  // for the other nodes starts at this time.
+  Nanos known_since = 0;
+  // The time (io::Clock::since_boot()) at which the call revoked a permission, or 0 if it revoked none. The
+  // response waits until the revocation is in effect on all nodes.
   Nanos revoked_at = 0;
-  // State of AdminRelay on the forwarding node.
+  // AdminRelay uses the following fields on the forwarding node. `tag` matches the leader's response to the
+  // call.
   std::uint64_t tag = 0;
-  NodeId asked;                       // the node whose response is awaited; 0 if none
-  Nanos last_word_until = 0;          // the deadline for that node's response after it is deposed
+  NodeId asked;  // the node whose response is awaited; 0 if none
+  // If the node `asked` loses leadership, the relay waits for its response until this time.
+  Nanos last_word_until = 0;
   std::size_t requested_changes = 0;  // the number of admin requests that were sent to `asked`
   Nanos ask_at = 0;
   Nanos find_until = 0;  // the deadline for finding a leader that accepts the call
-  Nanos find_for = 0;    // the time left until `find_until` when the call was sent
-  Nanos deadline = 0;    // the deadline for the response
-  // On the leader, the node that forwarded the call (0 for a local call). `tag` is then that node's tag.
+  // The time that remained until `find_until` when the call was sent. The response restarts the timeout with
+  // this remainder, so that the leader's processing time does not count.
+  Nanos find_for = 0;
+  Nanos deadline = 0;  // the deadline for the response
+  // The node that forwarded the call to this leader, or 0 for a local call. In a forwarded call, `tag` holds
+  // the value that the forwarding node chose.
   NodeId for_node;
 };
 
 // Returns true if the authorization decision for the call is still valid. Permissions can change while a call
 // waits for a leader.
 [[nodiscard]] bool still_allowed(const CoreContext& context, const AdminCall& call);
-// Rejects every admin request that has no final outcome with NOT_CONTROLLER (41), so that the client retries.
+// Sets the error NOT_CONTROLLER (41) on every admin request whose outcome is not final, so that the client
+// retries. Call it if still_allowed() returns false.
 void reject_outdated(AdminCall& call);
 
 // Sends the call to the core of Raft group 0. `finish` runs on the calling core.

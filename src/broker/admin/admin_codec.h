@@ -10,8 +10,9 @@
 namespace esc::broker {
 
 void encode(const CatalogRequest::Asked& asked, ByteWriter& writer);
-// Returns nullopt if the request is malformed or comes from a later release. Until validation, the outcome
-// holds the topic id and partition count of the request.
+// Decodes an admin request. Returns nullopt if it is malformed or of a kind that only a later release
+// supports. The `outcome` of the result is initialized with the request's topic id and partition count, which
+// validation may overwrite.
 [[nodiscard]] std::optional<CatalogRequest> decode_admin_request(ByteReader& reader);
 
 void encode(AdminOutcome outcome, ByteWriter& writer);

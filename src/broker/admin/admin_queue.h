@@ -19,8 +19,8 @@
 
 namespace esc::broker {
 
-// A node that supports this feature level reports its applied catalog index. It returns NOT_CONTROLLER (41)
-// only for changes that will never be applied.
+// A node whose release supports this feature level reports how far it has applied the catalog. Such a node
+// also guarantees that a change is never applied after the node has rejected it with NOT_CONTROLLER (41).
 inline constexpr FeatureLevel kLevelOfCatalogProgress{2};
 
 class AdminQueue {
@@ -33,31 +33,36 @@ class AdminQueue {
   AdminQueue(const AdminQueue&) = delete;
   AdminQueue& operator=(const AdminQueue&) = delete;
 
-  // Queues a call. Admin requests that already have an error code keep it.
+  // Queues a call. An admin request that already has an error code is not applied, and that error is its
+  // outcome.
   void enqueue(AdminCall& call);
-  // Advances the oldest call. `known` is the catalog index that all local cores have applied.
+  // Advances the oldest call. `known` is the log index of Raft group 0 up to which all cores of this node
+  // have applied the catalog.
   std::uint32_t do_work(Nanos now, Index known);
   // Replies to a call whose outcomes are all final. The reply to a revocation is delayed.
   void reply(AdminCall& call);
-  // Records that `node` has applied the catalog up to `index`.
+  // Stores the report from `node` that it has applied the catalog up to `index`.
   void known_at(NodeId node, Index index) { catalog_progress_.hear(node, index); }
 
  private:
   [[nodiscard]] bool propose(AdminCall& call);
   void validate(AdminCall& call);
-  // Returns true if all outcomes are final. An outcome that committed nothing, such as a rejection, could be
-  // based on a stale catalog. It becomes final only after a majority confirms this node's leadership.
+  // Returns true if all outcomes are final. Some outcomes, such as rejections, need no Raft log entry. A
+  // leader that has been deposed without noticing could base them on a stale catalog. They therefore become
+  // final only after a majority confirms this node's leadership.
   [[nodiscard]] bool stands(AdminCall& call);
-  // Determines whether the last proposal survived a loss of leadership. Returns false if the caller must
-  // wait.
+  // Determines whether the call's last proposal was committed, after this node has lost leadership. Returns
+  // false if that is not known yet and the caller must try again later.
   [[nodiscard]] bool settle_last(AdminCall& call, Nanos now);
   // Passes a local call to the relay. Returns false if the call must not be forwarded.
   [[nodiscard]] bool hand_over(AdminCall& call);
   void reject_rest(AdminCall& call);
-  // Returns true if every connected node that reports its progress has applied the change or has timed out.
+  // Returns true when the reply need not wait any longer for other nodes to apply the change. The wait has a
+  // timeout. It skips disconnected nodes and nodes whose release does not report its progress.
   [[nodiscard]] bool known_everywhere(AdminCall& call, Nanos now);
   void note_revocations(AdminCall& call, std::size_t admin_requests) const;
-  // Returns true if every node has applied the revocation or no longer has a lease from before it.
+  // Returns true if no node can use the revoked permission anymore. For each node, either the node has
+  // applied the revocation, or all leases that it obtained before the revocation have expired.
   [[nodiscard]] bool holds_everywhere(const AdminCall& call, Index known) const;
   std::uint32_t reply_to_revocations(Index known);
 

@@ -47,13 +47,15 @@ class AdminRelay {
   };
   struct View {
     Nanos now = 0;
-    NodeId leader;         // the leader of Raft group 0; 0 if it is unknown or this node
+    // The leader of Raft group 0. It is 0 if the leader is unknown, and also if this node is the leader.
+    NodeId leader;
     bool leading = false;  // this node leads Raft group 0
     bool shutting_down = false;
     Index known;  // the index of Raft group 0 that all local cores have applied
   };
 
-  // Tags match responses to messages. They start above `tags_from` and must not repeat after a restart.
+  // Each forwarded message carries a number, its tag, which the response repeats. The first tag is
+  // `tags_from` + 1. Choose `tags_from` so that no tag from before a restart is reused.
   AdminRelay(Hooks hooks, std::uint64_t tags_from) : hooks_(std::move(hooks)), last_tag_(tags_from) {}
 
   // Queues a local call for forwarding. Admin requests that already have a final outcome or an error code are

@@ -18,8 +18,9 @@
 
 namespace esc::broker {
 
-// In each type, kRepeatable is true if the request is idempotent. If the outcome of any other request is
-// unknown, is_reflected_in_catalog() looks for its effect in the catalog.
+// In each of the following types, kRepeatable is true if the request is idempotent. A request that is not
+// idempotent cannot simply be retried when its outcome is unknown. Instead, is_reflected_in_catalog() checks
+// whether the request took effect.
 
 struct CreateTopic {
   static constexpr bool kRepeatable = false;
@@ -80,7 +81,7 @@ struct RaiseRaftGroupCount {
   bool operator==(const RaiseRaftGroupCount&) const = default;
 };
 
-// The new value of a user's flag. For a new user, `as_it_is` means `no`.
+// The new value of a user's flag. `as_it_is` keeps the current value, which is `no` for a new user.
 enum class FlagChange : std::int8_t { as_it_is = -1, no = 0, yes = 1 };
 
 // Creates or changes a user. User, ACL and quota requests need feature level 3.
@@ -94,7 +95,8 @@ struct ChangeUser {
   std::vector<auth::Credential> credentials{};  // each replaces the credential of its SCRAM mechanism
   std::vector<auth::Hash> removed{};            // mechanisms to remove, which the user must have
   WallMs former_until = 0;                      // when the old passwords expire; 0 for immediately
-  // The user group changes need feature level 4 and are encoded separately from describe().
+  // The next two fields change the user's membership in user groups and need feature level 4. describe()
+  // omits them, and admin_codec.cpp encodes them separately.
   std::vector<std::string> groups_removed{};  // applied before `groups_added`
   std::vector<std::string> groups_added{};
   [[nodiscard]] bool changes_groups() const { return !groups_removed.empty() || !groups_added.empty(); }
@@ -150,7 +152,8 @@ struct EndSession {
 struct AdminOutcome {
   wire::ErrorCode code = wire::ErrorCode::none;
   std::string message{};
-  // Values that the request did not specify and validation has determined. Otherwise they are unused.
+  // Validation uses the following fields to return values that the request did not specify, such as the id of
+  // a new topic. They have no other use.
   replica::TopicId id{};
   std::int32_t partitions = -1;
   std::string topic{};  // the topic name, if the request had only the id

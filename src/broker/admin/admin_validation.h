@@ -30,11 +30,12 @@ inline constexpr std::size_t kQuotasMax = 10'000;
 [[nodiscard]] bool is_reflected_in_catalog(const replica::Catalog& master,
                                            const CatalogRequest& admin_request);
 
-// Returns the Raft groups that can receive new partitions. A Raft group added after bootstrap starts only
-// when all nodes have opened it, so it is excluded until it has had a leader.
+// Returns the Raft groups that can receive new partitions. A Raft group that was added to a running cluster
+// starts only after all nodes have opened their replicas of it. Such a Raft group is excluded until it has
+// elected its first leader.
 [[nodiscard]] std::vector<RaftGroupId> groups_in_use(const CoreContext& context);
 
-// Returns the cluster's number of Raft groups. This node may have opened fewer.
+// Returns the cluster's number of Raft groups. This node may not have opened its replicas of all of them yet.
 [[nodiscard]] replica::RaftGroupCount group_count(const replica::Catalog& catalog,
                                                   const BrokerOptions& options);
 

@@ -36,8 +36,8 @@ class AuditTopic {
   ~AuditTopic();
 
   std::uint32_t do_work(Nanos now);
-  // Accepts a batch on the core of its Raft group. Replies when the batch is committed or rejected, or after
-  // a timeout.
+  // Accepts a batch for storing. It must be called on the core that runs `call.group`. Replies when the batch
+  // is committed or rejected, or after a timeout.
   void enqueue(AuditCall& call);
   void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload);
 
@@ -68,12 +68,13 @@ class AuditTopic {
   // State for sending this core's entries.
   AuditCall call_;
   ProducerIdCall producer_call_;
-  bool under_way_ = false;  // one of these calls, or the topic creation, is in flight
+  bool under_way_ = false;  // True while `call_`, `producer_call_` or the creation of the topic is in flight.
   Nanos next_at_ = 0;
   std::int64_t producer_ = -1;
   std::int32_t sequence_ = 0;
   std::vector<std::byte> batch_;
-  std::size_t batched_entries_ = 0;  // the number of entries in the batch, starting with the oldest
+  // The number of audit entries in `batch_`. They are the oldest entries of the audit queue.
+  std::size_t batched_entries_ = 0;
   // State for storing batches in this core's Raft groups.
   IntrusiveList<Call> waiting_;
   std::uint64_t last_tag_;

@@ -28,21 +28,24 @@ class AuthorizationLease {
  public:
   // The duration of a lease, measured from when the request was sent.
   static constexpr Nanos kLasts = 5 * kSecond;
-  // The longest that a lease can last on another node's clock. Clock rates can differ by 18% while chrony
-  // slews them.
+  // The time after which the leader can be sure that another node's lease has expired. It is longer than
+  // kLasts, because the clock rates of two nodes can differ by 18% while chrony adjusts the clocks.
   static constexpr Nanos kOver = 5950 * kMillisecond;
   static constexpr Nanos kAskEvery = kSecond;
-  static constexpr Nanos kAskAgainAfter = 200 * kMillisecond;  // the interval without a valid lease
+  // The interval between lease requests while this node has no valid lease.
+  static constexpr Nanos kAskAgainAfter = 200 * kMillisecond;
   static constexpr std::size_t kPendingLeaseRequestsMax = 16;  // the limit of pending lease requests
 
-  // Tags match responses to requests. They start above `tags_from` and must not repeat after a restart,
-  // because an old response may still arrive.
+  // Each request carries a number, its tag, which the response repeats. The first tag is `tags_from` + 1.
+  // Choose `tags_from` so that no tag from before a restart is reused, because an old response may still
+  // arrive.
   explicit AuthorizationLease(std::uint64_t tags_from) : last_tag_(tags_from) {}
 
   [[nodiscard]] bool is_due(Nanos now) const { return now >= ask_at_; }
   // Returns the tag for the next request.
   [[nodiscard]] std::uint64_t next_tag() const { return last_tag_ + 1; }
-  // Records that a request was sent. `now` must not be later than the actual send time.
+  // Registers a request that was sent. `now` must not be later than the actual send time, because the lease
+  // is measured from `now`.
   void asked(Nanos now) {
     if (lease_requests_.size() == kPendingLeaseRequestsMax) lease_requests_.erase(lease_requests_.begin());
     lease_requests_.push_back({.tag = ++last_tag_, .asked_at = now, .newest = {}});
@@ -56,8 +59,8 @@ class AuthorizationLease {
     lease_request->newest = newest;
     lease_request->asked_at = counts_from.value_or(lease_request->asked_at);
   }
-  // Extends the lease using the responses whose index is at most `known`, the applied catalog index. Returns
-  // true if the lease was extended.
+  // Extends the lease and returns true if its expiry time has changed. A response counts only after this node
+  // has applied the catalog index in that response. `known` is the index that this node has applied.
   [[nodiscard]] bool extend(Index known) {
     const Nanos before = until_;
     std::erase_if(lease_requests_, [&](const LeaseRequest& lease_request) {
@@ -84,11 +87,12 @@ class AuthorizationLease {
 // Tracks the leases of the other nodes, on the leader of Raft group 0.
 class GivenLeases {
  public:
-  // Records the start of leadership. The previous leader may have granted leases to any node until `now`.
+  // Stores the time at which this node became the leader. The previous leader may have granted leases to any
+  // node until that time.
   void begin_term(Nanos now) { leads_since_ = now; }
   void asked_by(NodeId node, Nanos now) { asked_[node] = now; }
-  // Returns true if all leases that the node obtained before a change have expired. The change was committed
-  // at or before `since`.
+  // Returns true if all leases that `node` obtained before the time `since` have expired. For a revocation,
+  // pass a time at which the revocation was already committed.
   [[nodiscard]] bool are_over(NodeId node, Nanos since, Nanos now) const {
     const auto asked = asked_.find(node);
     const Nanos newest = std::max(leads_since_, asked == asked_.end() ? 0 : asked->second);

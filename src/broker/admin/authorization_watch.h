@@ -48,8 +48,11 @@ class AuthorizationWatch {
   replica::CommitWaiter led_;
   bool confirming_ = false;
   std::vector<LeaseRequest> confirming_for_;
-  std::vector<LeaseRequest> arrived_;    // requests that wait for the next confirmation
-  std::vector<LeaseRequest> responses_;  // unsent responses; a link takes one message at a time
+  // The lease requests that wait for the next confirmation of this node's leadership.
+  std::vector<LeaseRequest> arrived_;
+  // The responses that are not sent yet. They may have to wait, because a link to another node queues only
+  // one such message at a time.
+  std::vector<LeaseRequest> responses_;
 };
 
 }  // namespace esc::broker

@@ -32,8 +32,8 @@ struct CanaryOutcome {
 // One entry for each Raft group that this node has opened, indexed by id.
 using CanaryOutcomes = std::vector<CanaryOutcome>;
 
-// Commits a canary in each Raft group whose entry has `wanted` set, and waits at most `time_limit`. `then`
-// runs on the calling core, possibly before this function returns.
+// Commits a canary in each Raft group whose entry has `wanted` set, and waits at most `time_limit`. The
+// callback `then` receives the outcomes. It runs on the calling core, possibly before this function returns.
 void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
                      std::function<void(CanaryOutcomes)> then);
 
@@ -49,7 +49,8 @@ class Canaries {
   ~Canaries();
 
   std::uint32_t do_work(Nanos now);
-  // Queues a call. It is replied to when the requested outcomes of this core's Raft groups are known.
+  // Queues a call. This core replies when it has an outcome for each of its own Raft groups that the call
+  // selects.
   void enqueue(CanaryCall& call);
 
  private:
@@ -70,8 +71,9 @@ class Canaries {
 
   CoreContext& context_;
   IntrusiveList<Call> waiting_;
-  bool any_update_ = false;                        // a call or an outcome has arrived since the last scan
-  Nanos look_at_ = 0;                              // the time of the next scan if nothing arrives
+  // True if a call or an outcome has arrived since do_work() last checked the waiting calls.
+  bool any_update_ = false;
+  Nanos look_at_ = 0;  // The time at which do_work() checks the waiting calls even if `any_update_` is false.
   std::vector<std::unique_ptr<Canary>> canaries_;  // the latest canary per Raft group, or null
   bool making_ = false;                            // topic or partition creation is in flight
   Nanos make_again_at_ = 0;
