@@ -6,7 +6,8 @@
 //
 // A client's debt is the time that it must wait to be within its quota again (quota_meter.h). Reconnecting
 // does not clear it. If a client opens a connection while it has a debt, the node delays the first response.
-// While the debt exceeds kBacklogMax, the node rejects Produce requests that expect a response.
+// While the debt exceeds kBacklogMax, the node rejects partition mutations and Produce requests (except
+// those with acks=0).
 //
 // Each core meters its own connections and reports the usage to the other cores ten times a second, so a
 // quota covers the whole node. A client can exceed its quota between two reports, but the next report adds
