@@ -1,8 +1,9 @@
-// Applies committed Raft log entries in order. Applying a batch makes it visible to consumers. Applying a
-// command changes the set of partitions, their PartitionDerivedState or the state of the RaftGroupObserver.
+// Applies committed Raft log entries in order. Applying a batch makes it visible to consumers. A command can
+// create or delete partitions, change their producer, deduplication or transaction state, or change state
+// that the broker keeps, such as consumer offsets.
 //
-// While the replica fetches a snapshot, its segment files receive batches that the local Raft log does not
-// cover yet. Entries committed during that time are therefore applied only after the fetch ends.
+// A snapshot fetch writes batches directly to the partitions' segment files. Applying entries would write to
+// the same files, so entries that are committed during the fetch are applied after it ends.
 //
 // Threading: the Raft group's CPU core.
 #pragma once
@@ -18,9 +19,10 @@ class StateMachine {
  public:
   explicit StateMachine(RaftGroupParts& parts) : parts_(parts) {}
 
-  // Returns the serial number of the first uncommitted entry in the ring.
+  // Returns the serial number of the first uncommitted entry. The in-memory buffer of recent entries
+  // (FrameRing) assigns these numbers. Unlike Raft indexes, they start over when the process restarts.
   [[nodiscard]] std::uint64_t next_serial() const { return next_serial_; }
-  // See RaftGroup::begun_at().
+  // Returns the highest feature level supported by the release that created the Raft log, or 1 if unknown.
   [[nodiscard]] FeatureLevel begun_at() const { return begun_at_; }
 
   void advance(Index index);

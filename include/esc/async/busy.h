@@ -4,7 +4,7 @@
 
 namespace esc::async {
 
-// The interval at which other coroutines poll a busy flag.
+// The interval at which waiting coroutines check the flag of a Busy guard.
 inline constexpr Nanos kOthersPause = 5 * kMillisecond;
 
 // A scope guard that sets a flag while a coroutine computes a result that other coroutines also need. They

@@ -13,8 +13,8 @@
 //   remove     deletes a consumer group
 //   expire     deletes offsets and consumer groups that have been unused since a given time
 //
-// Threading: one core per instance. Errors: commands are validated before they are proposed, so a committed
-// command that cannot be decoded comes from a later release.
+// Threading: one core per instance. Errors: apply() returns false for a command that it cannot decode.
+// Commands are validated before they are proposed, so such a command must come from a later release.
 #pragma once
 
 #include <cstdint>
@@ -53,8 +53,9 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
-// A member of a KIP-848 group. If the member uses the classic protocol, `protocols` is not empty and the
-// member chooses its own session timeout. Member::assignment is unused.
+// A member of a KIP-848 group. During a migration, such a group can also have members that use the classic
+// protocol. For these, `protocols` is not empty and the member chooses its own session timeout.
+// Member::assignment is unused.
 struct ConsumerMember : Member {
   std::optional<std::string> rack;
   std::vector<std::string> topics;  // subscribed topics, sorted

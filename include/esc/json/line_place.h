@@ -12,7 +12,7 @@ struct LinePlace {
   std::size_t line = 1;
   std::size_t column = 1;
 
-  // Returns the position after `text`, if `text` starts at this position.
+  // Returns the position after `text`, assuming that `text` starts at this position.
   [[nodiscard]] LinePlace behind(std::string_view text) const;
   // Returns text such as "line 3, column 12".
   [[nodiscard]] std::string in_words() const;

@@ -1,5 +1,6 @@
 // Applies changes to the catalog (the cluster metadata) on the leader of Raft group 0, one AdminCall at a
-// time.
+// time. A call holds one or more admin requests, such as one for each topic to create, and each admin request
+// gets its own outcome.
 //
 //   validate -> append to the Raft log -> commit -> apply on all cores and reachable nodes -> reply
 //
@@ -19,8 +20,9 @@
 
 namespace esc::broker {
 
-// A node whose release supports this feature level reports how far it has applied the catalog. Such a node
-// also guarantees that a change is never applied after the node has rejected it with NOT_CONTROLLER (41).
+// A node whose release supports this feature level reports how far it has applied the catalog. If such a node
+// rejects a forwarded change with NOT_CONTROLLER (41), that attempt can never be committed, so the sender may
+// safely retry it.
 inline constexpr FeatureLevel kLevelOfCatalogProgress{2};
 
 class AdminQueue {
@@ -33,13 +35,12 @@ class AdminQueue {
   AdminQueue(const AdminQueue&) = delete;
   AdminQueue& operator=(const AdminQueue&) = delete;
 
-  // Queues a call. An admin request that already has an error code is not applied, and that error is its
-  // outcome.
+  // Queues a call. Admin requests that the API handler has already rejected are skipped and keep their error.
   void enqueue(AdminCall& call);
-  // Advances the oldest call. `known` is the log index of Raft group 0 up to which all cores of this node
-  // have applied the catalog.
+  // Advances the oldest call. All cores of this node have applied the catalog changes up to the Raft index
+  // `known`.
   std::uint32_t do_work(Nanos now, Index known);
-  // Replies to a call whose outcomes are all final. The reply to a revocation is delayed.
+  // Replies to a finished call. The reply to a revocation is delayed.
   void reply(AdminCall& call);
   // Stores the report from `node` that it has applied the catalog up to `index`.
   void known_at(NodeId node, Index index) { catalog_progress_.hear(node, index); }
