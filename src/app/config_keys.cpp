@@ -169,7 +169,7 @@ ConfigKey admin_key() {
       .meaning =
           "HTTP address of the console, the REST API, /metrics, /livez and /readyz. An empty value disables "
           "HTTP. The node selects a free port if the port is 0, or if this key is unset and the default port "
-          "is in use. On a non-loopback address, unauthenticated clients can use only /metrics, /livez and "
+          "is in use. On a non-loopback address, clients can use only /metrics, /livez and "
           "/readyz, unless http.allow_read or http.allow_changes is set."};
   key.get_text = [](const Config& config) {
     return config.admin.listen ? to_string(*config.admin.listen) : std::string();
@@ -388,12 +388,11 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
 
 void add_http_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(number(ESC_KEY(http.allow_read), KeyKind::boolean, 0, 1,
-                        "Allow unauthenticated clients of admin.listen to open the console and to read "
+                        "Allow clients of admin.listen to open the console and to read "
                         "topics, records and consumer groups. A loopback address implies this key."));
-  keys.push_back(
-      number(ESC_KEY(http.allow_changes), KeyKind::boolean, 0, 1,
-             "Also allow unauthenticated clients of admin.listen to produce records, create and delete "
-             "topics, and reset consumer group offsets. A loopback address implies this key."));
+  keys.push_back(number(ESC_KEY(http.allow_changes), KeyKind::boolean, 0, 1,
+                        "Also allow clients of admin.listen to produce records, create and delete "
+                        "topics, and reset consumer group offsets. A loopback address implies this key."));
   keys.push_back(number(ESC_KEY(http.allow_metrics), KeyKind::boolean, 0, 1,
                         "Allow unauthenticated access to /metrics even when HTTP requires authentication, as "
                         "it does if kafka.require_authentication is true or kafka.authorization is on."));

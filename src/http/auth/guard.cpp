@@ -85,12 +85,12 @@ std::optional<ApiError> access_error(const Access& access, const ops::HttpReques
   }
   if (!access.read) {
     return forbidden(
-        "this address serves only /metrics, /livez and /readyz. To allow unauthenticated reads, set "
+        "this address serves only /metrics, /livez and /readyz. To allow reads, set "
         "http.allow_read = true in the node's configuration");
   }
   if (effect == Effect::changes && !access.changes) {
     return forbidden(
-        "this address is read-only. To allow unauthenticated changes, set http.allow_changes = true in the "
+        "this address is read-only. To allow changes, set http.allow_changes = true in the "
         "node's configuration");
   }
   return std::nullopt;
