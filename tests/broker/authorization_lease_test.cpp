@@ -192,7 +192,7 @@ TEST_F(Revoking, waits_for_rules_that_are_gone_already_too) {
   filters[0].operation = filters[0].permission_type = 1;
   world.ask(wire::DeleteAclsRequest{.filters = filters}, 3);
   world.turn_for(500 * kMillisecond);
-  EXPECT_FALSE(world.answered()) << "the answer to whoever has removed them may have been lost";
+  EXPECT_FALSE(world.answered()) << "the response to the removal may have been lost";
   world.turn_for(AuthorizationLease::kOver);
   ASSERT_TRUE(world.answered());
   const auto result = world.answer<wire::DeleteAclsResponse>(3).filter_results[0];

@@ -154,14 +154,14 @@ TEST_F(WithRights, an_order_that_waits_is_refused_when_the_right_has_gone) {
   CoreContext& context = world.broker->context();
   AdminCall call;
   call.client.principal = "User:ANONYMOUS";
-  EXPECT_TRUE(still_allowed(context, call)) << "nobody judges him";
+  EXPECT_TRUE(still_allowed(context, call)) << "the client needs no authorization";
   call.authorization_known = context.cluster().authorization_changed_at();
   auth::Acl of_others = rule(Permission::allow, Operation::read, ResourceType::topic);
   of_others.principal = "User:ann";
   ASSERT_EQ(create(of_others), ErrorCode::none);
   EXPECT_TRUE(still_allowed(context, call)) << "what others may do does not concern him";
   ASSERT_EQ(configure("on"), ErrorCode::none);
-  EXPECT_TRUE(still_allowed(context, call)) << "nor do settings that are written anew";
+  EXPECT_TRUE(still_allowed(context, call)) << "nor do settings that are rewritten";
   ASSERT_EQ(remove_all(Permission::allow), 2u);
   EXPECT_FALSE(still_allowed(context, call));
 }
@@ -177,7 +177,7 @@ TEST_F(WithRights, the_audit_is_written_by_nodes_and_changed_by_administrators_a
     world.ask_produce(batch, {kAuditTopic});
     return world.produced().error_code;
   };
-  EXPECT_EQ(produce(), ErrorCode::topic_authorization_failed) << "also without rights";
+  EXPECT_EQ(produce(), ErrorCode::topic_authorization_failed) << "also without ACLs";
   ASSERT_EQ(configure("observe"), ErrorCode::none);
   EXPECT_EQ(produce(), ErrorCode::topic_authorization_failed) << "also while they are observed";
   switch_on();

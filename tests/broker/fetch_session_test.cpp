@@ -341,7 +341,8 @@ TEST(FetchSessionRoom, one_client_has_a_quarter_of_it) {
   EXPECT_GT(session, 0);
   SessionRequest more{.session = session, .epoch = 1};
   for (std::int32_t i = 10; i < 30; ++i) more.offsets[{"orders", i}] = 0;
-  EXPECT_EQ(fetch(world, more).code, ErrorCode::fetch_session_id_not_found) << "the client begins anew";
+  EXPECT_EQ(fetch(world, more).code, ErrorCode::fetch_session_id_not_found)
+      << "the client starts a new session";
   ask.offsets.merge(more.offsets);
   const SessionResponse answer = fetch(world, ask);
   EXPECT_EQ(answer.session, 0);

@@ -61,7 +61,7 @@ TEST_F(Idle, who_waits_for_an_answer_is_not_idle) {
   world.turn_for(200 * kMillisecond);
   EXPECT_TRUE(world.answered());
   world.turn_for(kIdle - 200 * kMillisecond);
-  EXPECT_FALSE(closed()) << "the answer began its time anew";
+  EXPECT_FALSE(closed()) << "the response restarted the idle timeout";
   world.turn_for(200 * kMillisecond);
   EXPECT_TRUE(closed());
 }

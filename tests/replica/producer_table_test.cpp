@@ -228,7 +228,7 @@ TEST(ProducerOverlay, appended_batches_count_and_are_gone_when_dropped) {
   EXPECT_EQ(evaluate(overlay.find(table, batch(0, 1).key), batch(20, 1)).code, Errc::ok);
   const ProducerVerdict repeated = evaluate(overlay.find(table, batch(0, 1).key), batch(10, 10));
   ASSERT_EQ(repeated.code, Errc::already_exists);
-  EXPECT_EQ(repeated.original->index, Index(5)) << "whoever repeats it waits for the original's commit";
+  EXPECT_EQ(repeated.original->index, Index(5)) << "a retry waits for the original's commit";
   overlay.clear();
   EXPECT_EQ(evaluate(overlay.find(table, batch(0, 1).key), batch(10, 10)).code, Errc::ok);
 }

@@ -203,8 +203,7 @@ TEST(WrongClock, a_node_alone_that_was_off_is_no_news_and_one_whose_clock_jumps_
   EXPECT_EQ(world.leader()->group->stats().clock_differences, 0u);
   world.nodes[0]->host_clock.wall_start_ms += kDay;
   world.run_for(kSecond);
-  EXPECT_EQ(world.leader()->group->stats().clock_differences, 0u)
-      << "it goes by the log's time all the while";
+  EXPECT_EQ(world.leader()->group->stats().clock_differences, 0u) << "the clock keeps following the log time";
   world.nodes[0]->host_clock.wall_start_ms -= 2 * kDay;
   world.run_for(kSecond);
   world.nodes[0]->host_clock.wall_start_ms += kDay;
