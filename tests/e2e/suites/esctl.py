@@ -151,7 +151,7 @@ def times_and_sizes_are_taken_as_people_write_them(context):
     described = json.loads(succeeds(context, "-o", "json", "topic", "describe", "t", **at))
     check_equal(len(described["partitions"]), 4, "partitions")
     code, _, errors = esctl(context, "topic", "alter", "t", "--partitions", "2", **at)
-    check(code == FAILURE and "2 partitions" in errors, errors)
+    check(code == FAILURE and "topic t to 2" in errors, errors)
 
 
 @test()
