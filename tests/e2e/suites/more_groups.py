@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.cases import Context, check, check_equal, eventually, test
-from harness.cluster import Cluster, Load, Node
+from harness.cluster import STEADY, TUNING, Cluster, Load, Node
 from harness.records import crc32c
 from harness.server import run_to_end
 from harness.web import Web, web_port
@@ -48,7 +48,7 @@ def all_serve(context: Context, cluster: Cluster, groups: int) -> None:
 
 @test(timeout=600)
 def nodes_that_joined_lead_once_a_living_cluster_has_more_groups(context: Context) -> None:
-    cluster = Cluster(context, tuning=QUICK_TUNING.replace("cores = 1", "cores = 2")).start()
+    cluster = Cluster(context, tuning=QUICK_TUNING.replace(TUNING, STEADY).replace("cores = 1", "cores = 2")).start()
     load = Load(cluster, retries=True, rate=600)
     for _ in range(2):
         join(context, cluster)
