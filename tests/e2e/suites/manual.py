@@ -15,7 +15,7 @@ PLAYBOOK = "docs/reference/log-messages.md"
 # The argument that is the event: a name, a choice between two, or a variable.
 LOGGED = [
     re.compile(r"\.(?:warn|error)\(([^{;]*?)(?:,\s*\{|\);)"),
-    re.compile(r"log_limited\([^,{;]+,(?!\s*obs::Level::(?:info|debug))[^,{;]+,([^{;]*?),\s*\{"),
+    re.compile(r"log_limited\([^,{;]+,(?!\s*obs::LogLevel::(?:info|debug))[^,{;]+,([^{;]*?),\s*\{"),
     re.compile(r"(?:[Ff]inding|Level::warn)[^;]*?\.event = ([^,;]*)[,;]"),  # what a variable may be
 ]
 
