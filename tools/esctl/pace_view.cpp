@@ -151,7 +151,7 @@ std::string pace_text(const std::vector<NodePace>& paces, const std::vector<std:
               pace.answers ? Tone::plain : Tone::bad);
   }
   return text + "\n" + table.text() +
-         "\nTimes are means over the measurement. NON-DISK is the part of PRODUCE that was spent in queues,\n"
+         "\nTimes are averages over --seconds. NON-DISK is the part of PRODUCE that was spent in queues,\n"
          "on the network and at followers. LAG counts Raft entries.\n";
 }
 

@@ -101,7 +101,7 @@ void say_what_clients_do(const SecureGuide& guide, const SecurePlan& plan, const
       "\n"
       "Every node accepts clients with TLS and authentication: {}\n"
       "{}\n"
-      "Move the clients to these addresses, as {}/{} describes.\n"
+      "Move the clients to the TLS listeners, as {}/{} describes.\n"
       "Then enforce TLS and authentication on the remaining ports:\n\n"
       "  {}",
       secure_bootstrap(plan),
