@@ -213,8 +213,9 @@ void Protocol::on_produce(State& s, Message m) const {
 // is as if it were lost: the join stays in the network as the next question.
 void Protocol::on_joined(State& s, Message m) const {
   if (is(over_after_joined) || !is_open(s.partitions[m.a], m.b, m.c)) return;
-  for (u8 i = s.net.size; i-- > 0 && s.net.items[i].kind >= Kind::over;) {
+  for (u8 i = s.net.size; i-- > 0;) {
     Message& other = s.net.items[i];
+    if (other.kind < Kind::over) break;
     if (other.kind == Kind::over && other.a == m.a && other.b == m.b && other.d == kThisTerm)
       s.net.erase(&other);
   }

@@ -20,7 +20,7 @@ MODULES = Path("/usr/lib/apache2/modules")
 
 def lines_for(kind: str) -> str:
     """The block of the manual."""
-    found = re.findall(rf"```{kind}\n(.*?)```", (ROOT / "docs" / "reference/http-api.md").read_text(encoding="utf-8"), re.DOTALL)
+    found = re.findall(rf"```{kind}\n(.*?)```", (ROOT / "docs/reference/http-api.md").read_text(encoding="utf-8"), re.DOTALL)
     check(len(found) == 1, f"docs/reference/http-api.md has {len(found)} blocks for {kind}")
     return str(found[0])
 
@@ -161,7 +161,7 @@ def each_line_that_a_proxy_lacks_is_named(context: Context) -> None:
     manual = {"nginx": "nginx", "apache": "apache", "caddy": "caddy", "traefik": "yaml"}
     for one in missing:
         for kind, line in one["lines"].items():
-            shown = " ".join(lines_for(manual[kind]).split()) if kind in manual else (ROOT / "docs" / "reference/http-api.md").read_text(encoding="utf-8")
+            shown = " ".join(lines_for(manual[kind]).split()) if kind in manual else (ROOT / "docs/reference/http-api.md").read_text(encoding="utf-8")
             check(line in shown, f"the manual lacks a line for {kind}: {line}")
     refused = front.web.ask("POST", f"{BELOW}/topics/t", {"records": [{"value": "MQ=="}]}, Origin=f"http://127.0.0.1:{front.web.port}")
     check(refused.status == 403 and "Host" in refused.json["message"], f"a browser may not change anything, and why: {refused}")
