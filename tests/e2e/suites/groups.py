@@ -11,10 +11,11 @@ import shutil
 import subprocess
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness.cases import check, check_equal, eventually, test
-from harness.cluster import TUNING, Cluster
+from harness.cluster import TUNING, Cluster, Load
 from harness.patience import Patience
 from harness.programs import OLDER_JAVA, go_program, java_program, node_program
 from harness.protocol import ProtocolError, RawClient
@@ -57,7 +58,9 @@ class Member:
         (consumer.incremental_unassign(partitions) if self.cooperative else consumer.unassign())
 
     def _run(self):
-        while not self.stopping:
+        # The pending commit must end first. After a coordinator change, librdkafka could otherwise retry it after the final
+        # commit of stop(), and the older offsets would replace the newer ones.
+        while not self.stopping or self.committing:
             message = self.consumer.poll(0.05)
             if message is not None and message.error():
                 self.errors.append(str(message.error()))
@@ -65,7 +68,7 @@ class Member:
                 self.received.append((message.topic(), message.partition(), message.offset(), message.value()))
                 self.uncommitted = self.commit
             # One at a time: a commit for each message piles up behind a slow disk.
-            if self.uncommitted and not self.committing:
+            if self.uncommitted and not self.committing and not self.stopping:
                 try:
                     self.consumer.commit(asynchronous=True)
                     self.uncommitted, self.committing = False, True
@@ -79,18 +82,20 @@ class Member:
             self.uncommitted = self.commit
 
     def commit_all(self):
-        """Where it is, as far as it is still a member."""
+        """Commits the current positions. Returns False if the commit did not reach a coordinator."""
         try:
             self.consumer.commit(asynchronous=False)
         except self.ck.KafkaException as error:
             self.errors.append(str(error))
+            return error.args[0].code() not in (*MOVING, self.ck.KafkaError._TRANSPORT, self.ck.KafkaError._WAIT_COORD)
+        return True
 
     def stop(self):
         self.stopping = True
         self.thread.join(60)
         check(not self.thread.is_alive(), "the consumer's thread ends")
         if self.commit:
-            self.commit_all()
+            eventually(self.commit_all, what="the final commit reaches the coordinator")
         self.consumer.close()
 
 
@@ -348,6 +353,22 @@ def the_java_client_4_with_its_defaults_survives_its_coordinator(context):
 def franz_go_with_its_defaults_survives_its_coordinator(context):
     # It gives up what it has when a heartbeat finds nobody, and joins again.
     default_client(context, "franz-go", go_program("franz-go"), "clearing assignment at end of group management session")
+
+
+@test()
+def members_that_stop_during_a_failover_keep_their_last_commit(context):
+    cluster = Cluster(context, tuning=QUICK_TUNING).start()
+    load = Load(cluster, rate=300, retries=True)
+    members = {f"g{n}": Member(cluster.bootstrap, f"g{n}", ["load"]) for n in range(9)}
+    eventually(lambda: all(min(committed(cluster, group, "load", 3).values()) > 0 for group in members), what="all groups commit")
+    cluster[coordinator(cluster, "g0")].kill()
+    load.wait_progress(more=3)
+    with ThreadPoolExecutor(len(members)) as pool:
+        list(pool.map(Member.stop, members.values()))
+    load.stop()
+    for group, member in members.items():
+        positions = {partition: offset + 1 for _, partition, offset, _ in member.received}
+        check_equal(committed(cluster, group, "load", 3), positions, f"the offsets of {group}, whose errors are {member.errors}")
 
 
 # ---- many members
