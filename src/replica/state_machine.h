@@ -1,6 +1,6 @@
-// Applies committed Raft log entries in order. Applying a batch makes it visible to consumers. A command can
-// create or delete partitions, change their producer, deduplication or transaction state, or change state
-// that the broker keeps, such as consumer offsets.
+// Applies committed Raft log entries in order. Applying a batch makes it visible to consumers. Other entries
+// hold commands. Some commands create or delete partitions. Others update what a partition stores about
+// producers, event ids and transactions. The rest update the broker's state, such as consumer offsets.
 //
 // A snapshot fetch writes batches directly to the partitions' segment files. Applying entries would write to
 // the same files, so entries that are committed during the fetch are applied after it ends.
@@ -19,10 +19,11 @@ class StateMachine {
  public:
   explicit StateMachine(RaftGroupParts& parts) : parts_(parts) {}
 
-  // Returns the serial number of the first uncommitted entry. The in-memory buffer of recent entries
-  // (FrameRing) assigns these numbers. Unlike Raft indexes, they start over when the process restarts.
+  // Returns the serial number of the entry that will be committed next. The in-memory buffer of recent
+  // entries (FrameRing) assigns these numbers. Unlike Raft indexes, they start over when the process
+  // restarts.
   [[nodiscard]] std::uint64_t next_serial() const { return next_serial_; }
-  // Returns the highest feature level supported by the release that created the Raft log, or 1 if unknown.
+  // Returns the highest feature level that the Raft group's first leader supported, or 1 if it is unknown.
   [[nodiscard]] FeatureLevel begun_at() const { return begun_at_; }
 
   void advance(Index index);

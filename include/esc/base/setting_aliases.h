@@ -1,5 +1,5 @@
 // Configuration keys and dynamic settings that have two names. The `standard` name is the current one, and
-// appears in documentation and messages. The `released` name is the old one, which releases up to 0.3.0 use.
+// appears in documentation and messages. The `released` name is the old one, from version 0.3.0 and earlier.
 // For compatibility, it still appears in stored state and in machine-readable output.
 #pragma once
 

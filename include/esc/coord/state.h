@@ -1,11 +1,11 @@
 // The replicated state of consumer groups (members, assignments and offsets), and the commands that change
 // it.
 //
-// Every replica of a Raft group applies the same committed commands and holds the same state, from which a
-// new leader starts. The only clock is log time, which comes from the commands' timestamps. A command whose
-// Raft log index has already been applied is ignored. The commands are:
+// Every replica of a Raft group applies the same committed commands and holds the same state. Any replica can
+// therefore take over as the coordinator. The only clock is log time, which comes from the commands'
+// timestamps. A command whose Raft log index has already been applied is ignored. The commands are:
 //
-//   members    stores a classic generation with its members (possibly none) and assignments
+//   members    stores the generation, members and assignments of a group that uses the classic protocol
 //   consumers  adds, updates or removes members of a KIP-848 group
 //   commit     commits offsets
 //   stage      stores offsets that take effect if their producer's transaction commits
@@ -55,7 +55,7 @@ struct Member {
 
 // A member of a KIP-848 group. During a migration, such a group can also have members that use the classic
 // protocol. For these, `protocols` is not empty and the member chooses its own session timeout.
-// Member::assignment is unused.
+// The fields `assigned` and `revoking` replace the inherited field `assignment`.
 struct ConsumerMember : Member {
   std::optional<std::string> rack;
   std::vector<std::string> topics;  // subscribed topics, sorted
@@ -169,7 +169,7 @@ class State {
   // Returns true if an open transaction may still change this offset.
   [[nodiscard]] bool is_staged(std::string_view group, std::string_view topic, std::int32_t partition) const;
   [[nodiscard]] Index applied() const { return applied_; }
-  // Returns the estimated memory use of all consumer groups, which is compared with the size limit.
+  // Returns the estimated memory use of all consumer groups. The option state_bytes_max limits it.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
  private:

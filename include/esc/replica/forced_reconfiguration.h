@@ -1,7 +1,7 @@
 // Forced reconfiguration recovers a cluster in which a majority of the members have permanently lost their
 // data (docs/decisions/0024). The operator stops a surviving node and requests the reconfiguration. At the
-// next start, that node becomes the only member of the Raft group. Entries that only the other members had
-// are lost.
+// next start, that node becomes the only member of the Raft group. An entry is lost if it had not been
+// replicated to that node.
 //
 // Threading: the functions block and are meant for offline tools. Errors: invalid_argument if the replica is
 // not a voter, corruption if its data is damaged, or an I/O error. Messages include the paths. A failed call

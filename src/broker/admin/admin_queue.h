@@ -20,7 +20,7 @@
 
 namespace esc::broker {
 
-// A node whose release supports this feature level reports how far it has applied the catalog. If such a node
+// If a node supports this feature level, it reports how far it has applied the catalog. If such a node
 // rejects a forwarded change with NOT_CONTROLLER (41), that attempt can never be committed, so the sender may
 // safely retry it.
 inline constexpr FeatureLevel kLevelOfCatalogProgress{2};
@@ -37,8 +37,8 @@ class AdminQueue {
 
   // Queues a call. Admin requests that the API handler has already rejected are skipped and keep their error.
   void enqueue(AdminCall& call);
-  // Advances the oldest call. All cores of this node have applied the catalog changes up to the Raft index
-  // `known`.
+  // Advances the oldest call. `known` is the highest Raft index of the catalog that all cores of this node
+  // have applied.
   std::uint32_t do_work(Nanos now, Index known);
   // Replies to a finished call. The reply to a revocation is delayed.
   void reply(AdminCall& call);
@@ -55,11 +55,12 @@ class AdminQueue {
   // Determines whether the call's last proposal was committed, after this node has lost leadership. Returns
   // false if that is not known yet and the caller must try again later.
   [[nodiscard]] bool settle_last(AdminCall& call, Nanos now);
-  // Passes a local call to the relay. Returns false if the call must not be forwarded.
+  // Forwards a call to the leader through the relay. Returns false if the call must not be forwarded, for
+  // example because another node has already forwarded it to this node.
   [[nodiscard]] bool hand_over(AdminCall& call);
   void reject_rest(AdminCall& call);
   // Returns true when the reply need not wait any longer for other nodes to apply the change. The wait has a
-  // timeout. It skips disconnected nodes and nodes whose release does not report its progress.
+  // timeout. The reply does not wait for disconnected nodes, or for nodes below kLevelOfCatalogProgress.
   [[nodiscard]] bool known_everywhere(AdminCall& call, Nanos now);
   void note_revocations(AdminCall& call, std::size_t admin_requests) const;
   // Returns true if no node can use the revoked permission anymore. For each node, either the node has
