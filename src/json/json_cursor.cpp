@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "esc/json/json.h"
+#include "esc/json/json_string.h"
 
 namespace esc::json {
 
@@ -39,13 +39,20 @@ std::optional<JsonMember> JsonCursor::take_member() {
   if (!take_comma() || ended() || text_[at_] != '"') return std::nullopt;
   const std::string_view name = take_value();
   if (name.empty() || !take(':')) return std::nullopt;
-  const std::string_view value = take_value();
+  const std::string_view value = take_element();
   return value.empty() ? std::nullopt : std::optional(JsonMember{name, value});
 }
 
 std::optional<std::string_view> JsonCursor::take_item() {
-  const std::string_view item = take_comma() ? take_value() : std::string_view();
+  const std::string_view item = take_comma() ? take_element() : std::string_view();
   return item.empty() ? std::nullopt : std::optional(item);
+}
+
+std::string_view JsonCursor::take_element() {
+  if (ended()) return {};
+  const std::size_t begin = at_;
+  const std::string_view value = take_value();
+  return at_ == text_.size() ? text_.substr(begin) : value;
 }
 
 bool JsonCursor::take(char wanted) {
@@ -99,9 +106,21 @@ bool JsonCursor::pass_word() {
 
 std::string plain_value(std::string_view value) {
   if (value.size() < 2 || value.front() != '"') return std::string(value);
-  if (!value.contains('\\')) return std::string(value.substr(1, value.size() - 2));
-  const Json text = Json::parse(value.begin(), value.end(), nullptr, false);
-  return text.is_string() ? text.get<std::string>() : std::string(value);
+  return unescaped(value.substr(1, value.size() - (value.back() == '"' ? 2 : 1)));
+}
+
+std::int64_t count_elements(std::string_view nested) {
+  JsonCursor cursor = JsonCursor::within(nested);
+  std::int64_t count = 0;
+  while (nested.front() == '{' ? cursor.take_member().has_value() : cursor.take_item().has_value()) ++count;
+  return count;
+}
+
+bool starts_like_json(std::string_view text) {
+  for (const char c : text) {
+    if (!is_blank(c)) return opens(c) || c == '"';
+  }
+  return false;
 }
 
 }  // namespace esc::json

@@ -18,6 +18,7 @@ namespace esc::search {
 namespace {
 
 constexpr std::size_t kPartitionsMax = 1'000;  // each stream message's id lists all positions
+constexpr std::size_t kLiveExpansionMax = 16;
 constexpr std::size_t kFieldBytesMax = 1'000;
 constexpr std::int64_t kLookedForMax = 10'000;  // records in all partitions; these are read twice
 
@@ -28,31 +29,80 @@ bool readable(std::string_view bytes) {
   return is_text(without_space);
 }
 
-Json bytes_json(const async_client::RecordView::Bytes& bytes, std::size_t bytes_max) {
-  if (!bytes) return nullptr;
-  const bool text = readable(*bytes);
-  Json json = Json::object();
-  if (text) json["text"] = cut(*bytes, bytes_max);
-  if (!text) json["base64"] = to_base64(bytes->substr(0, bytes_max));
-  json["size"] = bytes->size();
-  return json;
-}
-
 // Returns the field as JSON, or as a truncated string if it is too long.
-Json field_json(const async_client::RecordView::Bytes& value, const json::JsonPath& path) {
-  const auto found = value ? json::value_at(*value, path) : std::nullopt;
+Json field_json(Payload& value, const json::JsonPath& path) {
+  const auto found = json::value_at(value.content(), path);
   if (!found) return nullptr;
   if (found->size() > kFieldBytesMax) return utf8(cut(*found, kFieldBytesMax));
   Json json = Json::parse(found->begin(), found->end(), nullptr, false);
   return json.is_discarded() ? Json(utf8(*found)) : json;
 }
 
+class RecordFormatter {
+ public:
+  RecordFormatter(const RecordDisplay& look, bool live) : look_(look), live_(live) {}
+
+  FormattedRecord format(DecodedRecord& record) {
+    const async_client::RecordView& view = record.view;
+    Json json = {{"partition", view.partition}, {"offset", view.offset}, {"timestamp", view.timestamp}};
+    json["key"] = payload_json(record.key);
+    json["value"] = payload_json(record.value);
+    json["headers"] = Json::array();
+    for (std::size_t i = 0; i < view.headers.size(); ++i)
+      json["headers"].push_back(
+          {{"name", utf8(view.headers[i].first)}, {"value", payload_json(record.headers()[i])}});
+    json["size"] = view.size();
+    if (view.fate != async_client::TransactionOutcome::counts) json["transaction"] = word_of(view.fate);
+    for (const json::JsonPath& path : look_.fields) json["fields"].push_back(field_json(record.value, path));
+    return {.json = std::move(json), .decoded_bytes = decoded_bytes_};
+  }
+
+ private:
+  Json payload_json(Payload& payload) {
+    if (payload.is_null()) return nullptr;
+    const std::string_view bytes = payload.raw();
+    const bool text = readable(bytes);
+    Json json = Json::object();
+    if (text) json["text"] = cut(bytes, look_.cut);
+    if (!text) json["base64"] = to_base64(bytes.substr(0, look_.cut));
+    json["size"] = bytes.size();
+    if (look_.cut > 0 && payload.decoded().content)
+      json["decoded"] = decoded_json(
+          payload.decoded(), std::min(look_.cut, live_ ? kLiveExpansionMax * bytes.size() : SIZE_MAX));
+    return json;
+  }
+
+  Json decoded_json(const Decoded& decoded, std::size_t bytes_max) {
+    const std::string hex = decoded.format == Format::binary
+                                ? fmt::format("0x{}", in_hex(decoded.content->substr(0, bytes_max)))
+                                : "";
+    const std::string_view whole = hex.empty() ? *decoded.content : hex;
+    const std::string_view text = cut(whole, bytes_max);
+    decoded_bytes_ += text.size();
+    Json json = {{"format", name_of(decoded.format)}, {"text", text}};
+    if (decoded.gzip) json["compression"] = "gzip";
+    if (decoded.schema_id != 0) json["schema_id"] = decoded.schema_id;
+    if (decoded.partial != Partial::no) json["partial"] = name_of(decoded.partial);
+    if (text.size() < whole.size()) json["truncated"] = true;
+    return json;
+  }
+
+  const RecordDisplay& look_;
+  bool live_;
+  std::size_t decoded_bytes_ = 0;
+};
+
 }  // namespace
 
+bool RecordFilter::takes(DecodedRecord& record) const {
+  if (key && !record.key.equals(*key)) return false;
+  if (!text.empty() && !text.occurs_in(record)) return false;
+  return !where || where->holds(record);
+}
+
 bool RecordFilter::takes(const async_client::RecordView& event) const {
-  if (key && event.key != std::string_view(*key)) return false;
-  if (!text.empty() && !event.has(text)) return false;
-  return !where || where->holds(event);
+  DecodedRecord record(event);
+  return takes(record);
 }
 
 async_client::RecordView view_of(const async_client::ReadRecord& record) {
@@ -69,20 +119,13 @@ async_client::RecordView view_of(const async_client::ReadRecord& record) {
   return event;
 }
 
+FormattedRecord format_record(DecodedRecord& record, const RecordDisplay& look) {
+  return RecordFormatter(look, /*live=*/false).format(record);
+}
+
 Json event_json(const async_client::RecordView& event, const RecordDisplay& look) {
-  Json json = {{"partition", event.partition}, {"offset", event.offset}, {"timestamp", event.timestamp}};
-  json["key"] = bytes_json(event.key, look.cut);
-  json["value"] = bytes_json(event.value, look.cut);
-  json["headers"] = Json::array();
-  for (const auto& [name, value] : event.headers)
-    json["headers"].push_back({{"name", utf8(name)}, {"value", bytes_json(value, look.cut)}});
-  json["size"] = event.size();
-  if (event.fate != async_client::TransactionOutcome::counts) json["transaction"] = word_of(event.fate);
-  if (look.fields.empty()) return json;
-  Json fields = Json::array();
-  for (const json::JsonPath& path : look.fields) fields.push_back(field_json(event.value, path));
-  json["fields"] = std::move(fields);
-  return json;
+  DecodedRecord record(event);
+  return RecordFormatter(look, /*live=*/true).format(record).json;
 }
 
 std::string id_of(const async_client::Offsets& positions) {

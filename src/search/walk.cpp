@@ -58,6 +58,7 @@ Walk::Walk(Kafka& kafka, const std::string& topic, const async_client::Offsets& 
       topic_(topic),
       filter_(filter),
       options_(std::move(options)),
+      report_(filter.where),
       ahead_(kafka.context()),
       read_(kafka.context()) {
   for (const auto& [spot, end] : to) {
@@ -359,7 +360,11 @@ std::int64_t Walk::look_at(Cursor& cursor, const Read& read, Part part) {
     if (batch->next_offset() <= part.from || batch->control()) continue;
     if (batch->base_offset() >= part.to) break;
     const auto records = plain_.of(*batch);
-    if (!records) continue;  // skip an unreadable batch
+    if (!records) {
+      report_.add_unreadable(std::min(batch->next_offset(), part.to) -
+                             std::max(batch->base_offset(), part.from));
+      continue;
+    }
     wire::RecordIterator iterator(*records, batch->record_count());
     while (const auto record = iterator.next()) {
       const std::int64_t offset = batch->base_offset() + record->offset_delta;
@@ -379,12 +384,17 @@ void Walk::keep(Cursor& cursor, const async_client::RecordView& event) {
   ++searched_;
   if (cursor.part_begins || !options_.newest_first) cursor.edge = event.timestamp;
   cursor.part_begins = false;
-  if (!filter_.takes(event)) return;
-  const std::size_t bytes = kSightOverhead + std::min(event.size(), options_.look.cut);
+  DecodedRecord record(event);
+  const bool matches = filter_.takes(record);
+  report_.add(record, matches);
+  if (!matches) return;
+  FormattedRecord formatted = format_record(record, options_.look);
+  const std::size_t bytes =
+      kSightOverhead + std::min(event.size(), options_.look.cut) + formatted.decoded_bytes;
   cursor.found.push_back({.offset = event.offset,
                           .timestamp = event.timestamp,
                           .bytes = bytes,
-                          .json = event_json(event, options_.look)});
+                          .json = std::move(formatted.json)});
   cursor.held += bytes;
   while (options_.newest_first && cursor.found.size() > 1 &&
          (cursor.found.size() > options_.wanted || cursor.held > held_max_)) {

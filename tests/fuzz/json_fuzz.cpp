@@ -28,7 +28,7 @@ void compare(const JsonView& view, const nlohmann::json& whole) {
     members.insert_or_assign(name, value);
     if (value.text() != "null") fields.try_emplace(name, value.text());
   }
-  for (const auto& [name, value] : fields) require(value_at(view.text(), JsonPath{name}) == value);
+  for (const auto& [name, value] : fields) require(value_at(view.text(), JsonPath{.steps = {name}}) == value);
   require(members.size() == (whole.is_object() ? whole.size() : 0));
   for (const auto& [name, value] : members) {
     compare(value, whole.at(name));
@@ -47,8 +47,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     require(fault.at <= text.size() && !fault.why.empty());
   }
   // Events have any bytes.
-  const bool found = any_value_at(text, {"a", "b"}, [&text](std::string_view value) {
-    require(value.data() > text.data() && value.data() + value.size() < text.data() + text.size());
+  const bool found = any_value_at(text, *json_path("a.b"), [&text](std::string_view value) {
+    require(value.data() > text.data() && value.data() + value.size() <= text.data() + text.size());
     return false;
   });
   require(!found);

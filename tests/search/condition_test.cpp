@@ -6,6 +6,7 @@
 #include <string>
 
 #include "esc/json/json_cursor.h"
+#include "esc/json/json_path.h"
 
 namespace esc::search {
 namespace {
@@ -26,7 +27,8 @@ async_client::RecordView paid_order() {
 bool holds(std::string_view text, const async_client::RecordView& event = paid_order()) {
   const auto condition = Condition::parse(text, kConditionNow);
   EXPECT_TRUE(condition) << text << ": " << (condition ? "" : condition.error());
-  return condition && condition->holds(event);
+  DecodedRecord record(event);
+  return condition && condition->holds(record);
 }
 
 TEST(Condition, asks_what_has_become_of_a_transaction) {
@@ -112,8 +114,10 @@ TEST(Condition, says_what_cannot_be_read_and_where) {
       {"(a = 1", "missing closing parenthesis (at character 1)"},
       {"a = 1)", "unmatched closing parenthesis (at character 6)"},
       {"a = \"x", "missing closing quotation mark (at character 5)"},
-      {"a..b = 1", "invalid field name (at character 1)"},
-      {"@colour = red", "invalid field name (at character 1)"},
+      {"a..b = 1", "invalid field name: write a path such as a.b, a[0] or a.\"b c\" (at character 1)"},
+      {"@colour = red",
+       "invalid field name: use @key, @value, @header.NAME, @partition, @offset, @time, @size or "
+       "@transaction, or put the name in quotes (at character 1)"},
       {"@offset = new", "this field can only be compared with a number, a time or a size (at character 11)"},
       {"a = 1 and", "expected a condition (at character 10)"}};
   for (const auto& [text, why] : wrong) {
@@ -127,12 +131,12 @@ TEST(Condition, says_what_cannot_be_read_and_where) {
 
 TEST(JsonPath, leads_to_the_first_value) {
   const std::string_view json = R"( {"a" : {"b" : [null, {"c": "x\n"}, {"c": 2}]}, "é\"": [1, 2]} )";
-  EXPECT_EQ(json::value_at(json, {"a", "b", "c"}), R"("x\n")");
-  EXPECT_EQ(json::value_at(json, {"é\""}), "[1, 2]");
-  EXPECT_EQ(json::value_at(json, {"b"}), std::nullopt);
+  EXPECT_EQ(json::value_at(json, *json::json_path("a.b.c")), R"("x\n")");
+  EXPECT_EQ(json::value_at(json, {.steps = {"é\""}}), "[1, 2]");
+  EXPECT_EQ(json::value_at(json, {.steps = {"b"}}), std::nullopt);
   EXPECT_EQ(json::plain_value(R"("x\n")"), "x\n");
   const std::string deep = R"({"deep": )" + std::string(100, '[') + std::string(100, ']') + R"(, "a": 1})";
-  EXPECT_EQ(json::value_at(deep, {"a"}), "1");
+  EXPECT_EQ(json::value_at(deep, {.steps = {"a"}}), "1");
 }
 
 }  // namespace

@@ -194,7 +194,7 @@ TEST_F(WalkTest, every_event_is_found_once_and_in_its_order_also_while_others_pr
 }
 
 TEST_F(WalkTest, the_next_read_of_a_search_is_on_its_way_while_the_last_one_is_looked_at) {
-  filter.text = "event 5;";
+  filter.text = TextPattern("event 5;");
   ScanThrottle scan_throttle(nullptr);
   ScanThrottle::Reader reader(scan_throttle);
   WalkOptions options{.newest_first = false, .wanted = 1, .reader = &reader};
@@ -209,7 +209,7 @@ TEST_F(WalkTest, the_next_read_of_a_search_is_on_its_way_while_the_last_one_is_l
 }
 
 TEST_F(WalkTest, what_was_read_ahead_is_not_read_again) {
-  filter.text = "in none of them";
+  filter.text = TextPattern("in none of them");
   ScanThrottle scan_throttle(nullptr);
   ScanThrottle::Reader reader(scan_throttle);
   for (const bool newest_first : {false, true}) {

@@ -4,6 +4,7 @@
 
 #include <climits>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,7 +29,8 @@ class JsonCursor {
   [[nodiscard]] bool ended();
   // Consumes the next value and returns its source text, or an empty view if there is no complete value.
   [[nodiscard]] std::string_view take_value();
-  // These functions consume the next member or item. They return nullopt at the end or at malformed text.
+  // These functions consume the next member or item. They return nullopt at the end or at malformed text. If
+  // the text ends within a string, an object or an array, they return the part that is there.
   [[nodiscard]] std::optional<JsonMember> take_member();
   [[nodiscard]] std::optional<std::string_view> take_item();
 
@@ -36,6 +38,7 @@ class JsonCursor {
   [[nodiscard]] std::size_t too_deep_at() const { return too_deep_at_; }
 
  private:
+  std::string_view take_element();
   bool take(char wanted);
   bool take_comma();  // consumes the comma before an element; the first element needs none
   bool pass_string();
@@ -52,5 +55,11 @@ class JsonCursor {
 
 // Returns the content of a JSON string without its quotes. Any other value is returned unchanged.
 [[nodiscard]] std::string plain_value(std::string_view value);
+
+// Returns the number of members of an object, or of items of an array.
+[[nodiscard]] std::int64_t count_elements(std::string_view nested);
+
+// Returns true if the first character after any whitespace opens an object, an array or a string.
+[[nodiscard]] bool starts_like_json(std::string_view text);
 
 }  // namespace esc::json

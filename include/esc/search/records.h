@@ -13,17 +13,21 @@
 #include "esc/async_client/read.h"
 #include "esc/async_client/record_view.h"
 #include "esc/base/point.h"
+#include "esc/json/json_path.h"
 #include "esc/search/condition.h"
+#include "esc/search/decode.h"
 #include "esc/search/names.h"
+#include "esc/search/text_pattern.h"
 
 namespace esc::search {
 
 struct RecordFilter {
   std::optional<std::int32_t> partition{};
   std::optional<std::string> key{};
-  std::string text{};  // a substring of the key, the value or a header value
+  TextPattern text{};  // a substring of the key, the value or a header value
   std::optional<Condition> where{};
 
+  [[nodiscard]] bool takes(DecodedRecord& record) const;
   [[nodiscard]] bool takes(const async_client::RecordView& event) const;
   // Returns true if the filter depends on the content of records, and not only on their partition.
   [[nodiscard]] bool searches() const { return key || where || !text.empty(); }
@@ -34,6 +38,13 @@ struct RecordDisplay {
   std::size_t cut = SIZE_MAX;            // keys and values are truncated to this many bytes
   std::vector<json::JsonPath> fields{};  // fields of the value to return separately
 };
+struct FormattedRecord {
+  Json json;
+  std::size_t decoded_bytes = 0;  // the size of the decoded texts, which can far exceed that of the record
+};
+[[nodiscard]] FormattedRecord format_record(DecodedRecord& record, const RecordDisplay& look);
+// Formats a record for a live stream. A stream formats a whole Fetch response at once, so this function also
+// truncates each decoded text to a small multiple of its raw size.
 [[nodiscard]] Json event_json(const async_client::RecordView& event, const RecordDisplay& look);
 
 [[nodiscard]] async_client::RecordView view_of(const async_client::ReadRecord& record);

@@ -23,6 +23,7 @@
 #include "esc/base/units.h"
 #include "esc/search/names.h"
 #include "esc/search/records.h"
+#include "esc/search/report.h"
 #include "esc/search/scan_throttle.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/compression.h"
@@ -71,6 +72,7 @@ class Walk {
     std::int64_t reached = -1;  // the timestamp that the walk has reached; -1 if unknown
   };
   [[nodiscard]] Progress progress() const;
+  [[nodiscard]] const SearchReport& report() const { return report_; }
 
  private:
   // The state of one partition. The offsets [first, last) are still unread. The walk reads them in chunks
@@ -159,6 +161,7 @@ class Walk {
   const std::string topic_;
   const RecordFilter& filter_;
   const WalkOptions options_;
+  SearchReport report_;
   std::vector<Cursor> cursors_;
   // The size limit of each cursor's `found` buffer in bytes. An empty buffer accepts a record of any size.
   std::size_t held_max_ = 0;

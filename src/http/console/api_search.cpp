@@ -131,6 +131,7 @@ class Search {
     json["searched"] = now.searched;
     json["bytes"] = now.bytes;
     json["hits"] = hits_;
+    json.update(walk_.report().to_json());
     std::vector<Message> last;
     last.push_back(progress());
     last.push_back(
