@@ -9,10 +9,18 @@ export function pathOf(names: string[]): string {
   return names.map((name) => (/^[a-z_][\w-]*$/i.test(name) && !RESERVED.test(name) ? name : `"${name.replace(/["\\]/g, '\\$&')}"`)).join('.')
 }
 
+function withFewestEscapes(json: string): string {
+  try {
+    return JSON.stringify(JSON.parse(json))
+  } catch {
+    return json // a truncated document has not been validated
+  }
+}
+
 // `json` is the value's source text. Set `truncated` for the last token of a truncated document.
 export function filterFor(path: string, json: string, truncated = false): string {
   const start = STRING_START.exec(json)?.[0]
-  if (start !== undefined) return `${path} ${json === `${start}"` ? '=' : 'startswith'} ${start}"`
+  if (start !== undefined) return `${path} ${json === `${start}"` ? '=' : 'startswith'} ${withFewestEscapes(`${start}"`)}`
   if (json.startsWith('n')) return `${path} = null`
   return `${path} ${truncated ? 'startswith' : '='} ${json}`
 }
