@@ -1,15 +1,15 @@
-"""Ten things that people do with a console every day, in this one and in Kafdrop: what a hand has to do, step by step."""
+"""The steps of ten daily tasks, in this console and in Kafdrop."""
 
 import re
 from collections.abc import Callable
 from typing import Any
 
 TOPIC, GROUP, EVENTS, PARTITIONS = "orders", "billing", 200_000, 4
-GIFT, STOLEN, SHIFT, NEWEST = "gift for Meier", "stolen card", "the shift begins", "the newest one"  # notes of four events
+GIFT, STOLEN, SHIFT, NEWEST = "gift for Meier", "stolen card", "the shift begins", "the newest one"  # notes of four records
 
 
 class Hand:
-    """Does with a page what a person does, and counts it. `turn` makes names that are new; `since` is when the shift began."""
+    """Operates a page and counts clicks and typed characters. `turn` is a unique name; `since` is when the shift began."""
 
     def __init__(self, page: Any, turn: str, since: str):
         self.page, self.turn, self.since = page, turn, since
@@ -24,7 +24,7 @@ class Hand:
         self.page.locator(selector).first.click()
 
     def write(self, field: Any, text: str) -> None:
-        """With the click that leads there."""
+        """Counts the click that focuses the field."""
         self.clicks += 1
         self.typed += len(text)
         field.fill(text)
@@ -53,7 +53,7 @@ def search_by(label: str, text: str, note: str) -> Task:
 
 
 def confirm(hand: Hand, name: str) -> None:
-    """The button of the form that is open."""
+    """Submits the open dialog."""
     dialog = hand.page.get_by_role("dialog")
     hand.click("button", name, dialog)
     dialog.wait_for(state="hidden")
@@ -120,7 +120,7 @@ HERE: dict[str, Task] = {
 
 
 def kafdrop_newest(hand: Hand) -> None:
-    """Of one partition: the page has no more."""
+    """Kafdrop shows only one partition at a time."""
     hand.click("link", TOPIC)
     hand.press("#topic-messages")
     last = int(hand.page.locator("#lastOffset").inner_text())

@@ -17,7 +17,7 @@ from pathlib import Path
 
 NODE_MIN = 18
 TYPES = {".html": "text/html; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8",
-         ".svg": "image/svg+xml"}
+         ".svg": "image/svg+xml", ".woff2": "font/woff2"}
 APOLOGY = """<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>EventStreamCore</title>
 <h1>This server was built without its console</h1>

@@ -13,7 +13,7 @@
 namespace esc::http {
 namespace {
 
-constexpr std::size_t kFirstLoadBytesMax = 200 * 1000;
+constexpr std::size_t kFirstLoadBytesMax = 250 * 1000;
 
 std::string decompressed(const ConsoleFile& file) {
   std::vector<std::byte> room(file.size);
@@ -27,14 +27,14 @@ TEST(Console, has_a_page_and_everything_that_it_names) {
   ASSERT_NE(page, files.end());
   const std::string html = decompressed(*page);
   EXPECT_NE(html.find("<!doctype html>"), std::string::npos);
-  for (std::size_t at = html.find("\"/assets/"); at != std::string::npos;
-       at = html.find("\"/assets/", at + 1)) {
-    const std::string path = html.substr(at + 1, html.find('"', at + 1) - at - 1);
+  for (std::size_t at = html.find("/assets/"); at != std::string::npos;
+       at = html.find("/assets/", at + 1)) {
+    const std::string path = html.substr(at, html.find('"', at) - at);
     EXPECT_NE(std::ranges::find(files, std::string_view(path), &ConsoleFile::path), files.end()) << path;
   }
 }
 
-TEST(Console, is_small_and_asks_nobody_else) {
+TEST(Console, is_small_and_has_no_external_resources) {
   std::size_t bytes = 0;
   for (const ConsoleFile& file : console_files()) {
     bytes += file.gzip.size();

@@ -28,7 +28,7 @@ def packed(root: Path, path: str) -> dict[str, str]:
     source = root / "srv" / "build" / "console_files.cpp"
     output("g++", "-std=c++23", "-fsyntax-only", f"-I{ROOT}", source)
     text = source.read_text()
-    files = (gzip.decompress(bytes(ast.literal_eval(f"[{numbers}]"))).decode() for numbers in FILE.findall(text))
+    files = (gzip.decompress(bytes(ast.literal_eval(f"[{numbers}]"))).decode(errors="replace") for numbers in FILE.findall(text))
     return {name: content for (name, _), content in zip(NAME.findall(text), files, strict=True)}
 
 

@@ -1,5 +1,5 @@
-// As much of a browser as the lists need, and a node that has one topic. Import it before what is tested.
-import type { EventRecord } from '../src/api'
+// A minimal fake browser, and a fake node with one topic.
+import type { KafkaRecord } from '../src/records/api'
 
 const PER_PAGE = 50
 
@@ -8,11 +8,11 @@ interface Opened {
   socket: { onmessage: (message: { data: string }) => void }
 }
 
-export const topic: EventRecord[] = []
+export const topic: KafkaRecord[] = []
 export const streams: Opened[] = []
-export const asked: URL[] = []
-export const posted: string[] = [] // paths that were asked for with their parameters in the body
-export const others = { position: '' } // behind each position: ",1:7,2:7"
+export const requests: URL[] = []
+export const posted: string[] = [] // paths of requests that had their parameters in the body
+export const others = { position: '' } // appended to each cursor, as in ",1:7,2:7"
 
 class Socket {
   onopen = () => {}
@@ -27,8 +27,8 @@ class Socket {
   send() {}
 
   close() {
-    const place = streams.findIndex(({ socket }) => socket === this)
-    if (place >= 0) streams.splice(place, 1)
+    const position = streams.findIndex(({ socket }) => socket === this)
+    if (position >= 0) streams.splice(position, 1)
     setTimeout(() => this.onclose(), 0)
   }
 }
@@ -40,27 +40,27 @@ export function write(count: number, text = 'v') {
   }
 }
 
-// To all streams whose address has this in it.
-export function tell(path: string, event: string, data: unknown, id = '') {
+// Sends a message to all streams whose URL contains `path`.
+export function emit(path: string, event: string, data: unknown, id = '') {
   for (const { address, socket } of [...streams]) if (address.href.includes(path)) socket.onmessage({ data: JSON.stringify({ event, id, data }) })
 }
 
-function place(text: string | null): number | undefined {
+function position(text: string | null): number | undefined {
   return text === null ? undefined : Number(text.split(',')[0]?.split(':').at(-1))
 }
 
 function pageOf(query: URLSearchParams) {
   const limit = Number(query.get('limit') ?? PER_PAGE)
   const at = query.get('at')
-  const after = place(query.get('after')) ?? (at === null ? undefined : at === 'start' ? 0 : Number(at))
-  const before = place(query.get('before')) ?? topic.length
+  const after = position(query.get('after')) ?? (at === null ? undefined : at === 'start' ? 0 : Number(at))
+  const before = position(query.get('before')) ?? topic.length
   const begin = after ?? Math.max(0, before - limit)
   const events = topic.slice(begin, after === undefined ? before : begin + limit).reverse()
   const end = begin + events.length
   return { events, searched: events.length, before: begin > 0 ? `0:${begin}${others.position}` : null, after: `0:${end}${others.position}`, newer: topic.length - end, older: begin }
 }
 
-// What is told to such a stream comes as Server-Sent Events.
+// Delivers emitted messages as server-sent events.
 function eventsOf(address: URL, signal: AbortSignal | null | undefined): ReadableStream {
   return new ReadableStream({
     start(controller) {
@@ -89,12 +89,12 @@ Object.assign(globalThis, {
       body.forEach((value, name) => url.searchParams.set(name, value))
     }
     if (url.pathname.includes('/stream/')) return Promise.resolve(new Response(eventsOf(url, signal)))
-    asked.push(url)
+    requests.push(url)
     return Promise.resolve(new Response(JSON.stringify(pageOf(url.searchParams))))
   },
 })
 
-// Until everything that was begun is done.
+// Waits for pending timers and requests.
 export function settled(): Promise<void> {
   return new Promise((done) => setTimeout(done, 250))
 }

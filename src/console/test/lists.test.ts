@@ -1,20 +1,20 @@
 import { deepEqual, equal } from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { asked, others, posted, settled, streams, tell, topic, write } from './browser'
+import { requests, others, posted, settled, streams, emit, topic, write } from './browser'
 
-import type { EventRecord } from '../src/api'
-import { Forward } from '../src/events/forward'
-import { NOTHING, type List, type Shown, type Wish } from '../src/events/listing'
-import { Newest } from '../src/events/newest'
+import type { KafkaRecord } from '../src/records/api'
+import { OldestFirst } from '../src/records/oldestFirst'
+import { INITIAL_STATE, type RecordList, type ListState, type Selection } from '../src/records/list'
+import { NewestFirst } from '../src/records/newestFirst'
 
-const WISH: Wish = { topic: 'orders', from: '', partition: '', key: '', text: '', where: '' }
+const SELECTION: Selection = { topic: 'orders', from: '', partition: '', key: '', text: '', where: '' }
 
-async function opened(kind: typeof Newest | typeof Forward, wish: Partial<Wish> = {}): Promise<{ list: List; offsets: () => number[]; shown: () => Shown }> {
-  let shown = NOTHING
-  const list = new kind({ ...WISH, ...wish }, (now) => (shown = now))
+async function opened(kind: typeof NewestFirst | typeof OldestFirst, selection: Partial<Selection> = {}): Promise<{ list: RecordList; offsets: () => number[]; state: () => ListState }> {
+  let state = INITIAL_STATE
+  const list = new kind({ ...SELECTION, ...selection }, (now) => (state = now))
   await settled()
-  return { list, shown: () => shown, offsets: () => shown.records.map((record) => record.offset) }
+  return { list, state: () => state, offsets: () => state.records.map((record) => record.offset) }
 }
 
 function range(from: number, to: number): number[] {
@@ -23,33 +23,33 @@ function range(from: number, to: number): number[] {
 }
 
 function arrives(offset: number) {
-  tell('/stream/records', 'message', topic[offset], `0:${offset + 1}`)
+  emit('/stream/records', 'message', topic[offset], `0:${offset + 1}`)
 }
 
-test('the newest events are there, older ones follow, and none is missing or there twice', async () => {
+test('paging backward has no gaps or duplicates', async () => {
   topic.length = 0
   write(120)
-  const { list, offsets, shown } = await opened(Newest)
+  const { list, offsets, state } = await opened(NewestFirst)
   deepEqual(offsets(), range(119, 70))
   list.more()
   await settled()
   list.more()
   await settled()
   deepEqual(offsets(), range(119, 0))
-  equal(shown().more, false)
+  equal(state().more, false)
   list.close()
   await settled()
   equal(streams.length, 0)
 })
 
-test('events of an open transaction are asked for again until it has ended', async () => {
+test('undecided records are fetched until their transaction ends', async () => {
   topic.length = 0
   write(4)
-  const mark = (offset: number, transaction: EventRecord['transaction']) => Object.assign(topic[offset] ?? {}, { transaction })
+  const mark = (offset: number, transaction: KafkaRecord['transaction']) => Object.assign(topic[offset] ?? {}, { transaction })
   for (const offset of [1, 2, 3]) mark(offset, 'undecided')
-  const { list, shown } = await opened(Newest)
-  const becomes = async (...wanted: EventRecord['transaction'][]) => {
-    const marks = () => shown().records.map((record) => record.transaction)
+  const { list, state } = await opened(NewestFirst)
+  const becomes = async (...wanted: KafkaRecord['transaction'][]) => {
+    const marks = () => state().records.map((record) => record.transaction)
     for (let round = 0; round < 100 && String(marks()) !== String(wanted); ++round) await settled()
     deepEqual(marks(), wanted)
   }
@@ -62,10 +62,10 @@ test('events of an open transaction are asked for again until it has ended', asy
   list.close()
 })
 
-test('what comes is on top, and waits while somebody reads', async () => {
+test('live records are buffered while the list is held', async () => {
   topic.length = 0
   write(10)
-  const { list, offsets, shown } = await opened(Newest)
+  const { list, offsets, state } = await opened(NewestFirst)
   write(3)
   arrives(10)
   await settled()
@@ -75,19 +75,19 @@ test('what comes is on top, and waits while somebody reads', async () => {
   arrives(12)
   await settled()
   deepEqual(offsets(), range(10, 0))
-  equal(shown().waiting, 2)
+  equal(state().waiting, 2)
   list.newest()
   deepEqual(offsets(), range(12, 0))
-  equal(shown().waiting, 0)
+  equal(state().waiting, 0)
   list.close()
 })
 
-test('after a burst the newest event is there, and those that a stream has passed over are below', async () => {
+test('the list reloads after the stream skips records', async () => {
   topic.length = 0
   write(10)
-  const { list, offsets } = await opened(Newest)
+  const { list, offsets } = await opened(NewestFirst)
   write(500)
-  tell('/stream/records', 'skipped', { events: 450 })
+  emit('/stream/records', 'skipped', { events: 450 })
   arrives(509)
   await settled()
   await settled()
@@ -98,20 +98,20 @@ test('after a burst the newest event is there, and those that a stream has passe
   list.close()
 })
 
-test('what a stream passes over while the list begins anew is not forgotten', async () => {
+test('records that are skipped during a reload are counted', async () => {
   topic.length = 0
   write(10)
-  const { list, offsets, shown } = await opened(Newest)
+  const { list, offsets, state } = await opened(NewestFirst)
   list.hold(true)
   write(1)
-  tell('/stream/records', 'skipped', { events: 1 })
+  emit('/stream/records', 'skipped', { events: 1 })
   await settled()
-  equal(shown().waiting, 1)
+  equal(state().waiting, 1)
   list.newest()
   write(300)
-  tell('/stream/records', 'skipped', { events: 300 })
+  emit('/stream/records', 'skipped', { events: 300 })
   await settled()
-  equal(shown().waiting, 300)
+  equal(state().waiting, 300)
   list.hold(false)
   await settled()
   await settled()
@@ -119,11 +119,11 @@ test('what a stream passes over while the list begins anew is not forgotten', as
   list.close()
 })
 
-test('positions of very many partitions go in the body, and text is no line of a stream', async () => {
+test('long cursors are sent in the body, and record text cannot forge a stream message', async () => {
   topic.length = 0
   write(60)
   others.position = Array.from({ length: 999 }, (_, index) => `,${index + 1}:1234567890`).join('')
-  const { list, offsets } = await opened(Newest)
+  const { list, offsets } = await opened(NewestFirst)
   list.more()
   await settled()
   deepEqual(offsets(), range(59, 0))
@@ -138,51 +138,51 @@ test('positions of very many partitions go in the body, and text is no line of a
   equal(streams.length, 0)
 })
 
-test('a list that nobody reads further down stays short, and what it drops comes back', async () => {
+test('a live list is trimmed, and paging restores the dropped records', async () => {
   topic.length = 0
   write(50)
-  const { list, offsets, shown } = await opened(Newest)
+  const { list, offsets, state } = await opened(NewestFirst)
   write(300)
   for (let offset = 50; offset < 350; ++offset) arrives(offset)
   await settled()
   deepEqual(offsets(), range(349, 150))
-  equal(shown().more, true)
+  equal(state().more, true)
   list.more()
   await settled()
   deepEqual(offsets(), range(349, 100))
   list.close()
 })
 
-test('a search shows hits as they are found, and goes on behind the last', async () => {
+test('a search shows matches as they arrive and can be continued', async () => {
   topic.length = 0
   write(100)
-  const { list, offsets, shown } = await opened(Newest, { text: 'v' })
+  const { list, offsets, state } = await opened(NewestFirst, { text: 'v' })
   deepEqual(offsets(), [])
-  tell('/stream/search', 'message', topic[90], '0:90')
-  tell('/stream/search', 'progress', { searched: 10, share: 0.1, reached: 90, hits: 1, left_ms: 1000 }, '0:85')
+  emit('/stream/search', 'message', topic[90], '0:90')
+  emit('/stream/search', 'progress', { searched: 10, share: 0.1, reached: 90, hits: 1, left_ms: 1000 }, '0:85')
   await settled()
-  deepEqual([offsets(), shown().searched, shown().busy], [[90], 10, true])
-  tell('/stream/search', 'end', { reason: 'the limit is reached', behind: '0:80', searched: 20 })
-  deepEqual([shown().busy, shown().more, shown().searched], [false, true, 20])
+  deepEqual([offsets(), state().searched, state().busy], [[90], 10, true])
+  emit('/stream/search', 'end', { reason: 'the limit is reached', behind: '0:80', searched: 20 })
+  deepEqual([state().busy, state().more, state().searched], [false, true, 20])
   list.more()
   await settled()
   equal(streams.find(({ address }) => address.pathname.endsWith('/search'))?.address.searchParams.get('behind'), '0:80')
-  tell('/stream/search', 'message', topic[5], '0:5')
-  tell('/stream/search', 'end', { reason: 'that was all', behind: null, searched: 80 })
-  deepEqual([offsets(), shown().more, shown().searched], [[90, 5], false, 100])
+  emit('/stream/search', 'message', topic[5], '0:5')
+  emit('/stream/search', 'end', { reason: 'that was all', behind: null, searched: 80 })
+  deepEqual([offsets(), state().more, state().searched], [[90, 5], false, 100])
   list.close()
 })
 
-test('a search that begins anew is the only one', async () => {
+test('a restarted search cancels the previous one', async () => {
   topic.length = 0
   write(100)
-  const { list, offsets, shown } = await opened(Newest, { text: 'v' })
+  const { list, offsets, state } = await opened(NewestFirst, { text: 'v' })
   list.hold(true)
-  tell('/stream/search', 'message', topic[90], '0:90')
+  emit('/stream/search', 'message', topic[90], '0:90')
   write(600)
   for (let offset = 100; offset < 700; ++offset) arrives(offset)
   await settled()
-  equal(shown().waiting, 600)
+  equal(state().waiting, 600)
   list.newest()
   await settled()
   equal(streams.filter(({ address }) => address.pathname.endsWith('/search')).length, 1)
@@ -190,29 +190,29 @@ test('a search that begins anew is the only one', async () => {
   list.close()
 })
 
-test('from a place on events stand in their order, with those before and behind', async () => {
+test('an oldest-first list pages in both directions', async () => {
   topic.length = 0
   write(200)
-  const { list, offsets, shown } = await opened(Forward, { from: '100' })
+  const { list, offsets, state } = await opened(OldestFirst, { from: '100' })
   deepEqual(offsets(), range(100, 149))
   list.more()
   await settled()
   list.earlier()
   await settled()
   deepEqual(offsets(), range(50, 199))
-  equal(shown().earlier, true)
+  equal(state().earlier, true)
   list.more()
   await settled()
   write(1)
-  const before = asked.length
+  const before = requests.length
   list.more()
-  equal(asked.length, before) // at the end it waits a while
+  equal(requests.length, before) // at the end of the topic, the list waits before it polls
   list.close()
 })
 
-test('a page below a path asks below it', async () => {
-  const { list } = await opened(Newest)
-  equal(asked.at(-1)?.pathname, '/events/api/topics/orders/events')
+test('requests keep the path prefix of the page', async () => {
+  const { list } = await opened(NewestFirst)
+  equal(requests.at(-1)?.pathname, '/events/api/topics/orders/events')
   equal(streams[0]?.address.href.startsWith('ws://node/events/stream/records?'), true)
   list.close()
 })

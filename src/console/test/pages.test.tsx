@@ -4,85 +4,107 @@ import { test } from 'node:test'
 import type { ReactNode } from 'react'
 import { renderToStaticMarkup } from 'react-dom/server.edge'
 
+import { aclCommand, type AclRow } from '../src/access/acl'
+import { Chart } from '../src/charts/Chart'
+import type { History } from '../src/charts/history'
+import type { ClusterState } from '../src/cluster/api'
+import { ConnectionContext } from '../src/cluster/context'
+import { MISSING } from '../src/lib/format'
+import { AttentionList } from '../src/overview/AttentionList'
+import { OverviewPage } from '../src/overview/OverviewPage'
+import type { KafkaRecord } from '../src/records/api'
+import { RecordRow } from '../src/records/RecordRow'
+import { Loaded } from '../src/ui/States'
+import { Table, type Column } from '../src/ui/Table'
+
+// This import is last, because uPlot needs a complete DOM if `window` exists when it loads.
 import './browser'
 
-import { removeCommand } from '../src/Access'
-import type { ClusterState, EventRecord, History } from '../src/api'
-import { Chart } from '../src/Chart'
-import { EventLine } from '../src/events/EventLine'
-import { NeedsYou, Overview } from '../src/Overview'
-import { Table, type Column } from '../src/parts'
+const noop = () => undefined
 
-const nothing = () => undefined
-const cluster = { cluster_id: 'c', kafka: 'localhost:9092', may_change: true }
-
-function shows(page: ReactNode, ...wanted: string[]) {
+function shows(page: ReactNode, ...expected: string[]) {
   const html = renderToStaticMarkup(page)
-  for (const each of wanted) equal(html.includes(each), true, `${each} is missing in ${html}`)
+  for (const each of expected) equal(html.includes(each), true, `${each} is missing in ${html}`)
 }
 
-function line(record: Partial<EventRecord>, columns: string[] = []): ReactNode {
-  const event: EventRecord = { partition: 3, offset: 6140, timestamp: -1, key: null, value: null, headers: [], size: 2048, ...record }
-  return <EventLine topic="orders" cluster={cluster} record={event} begin columns={columns} opened={nothing} filter={nothing} stored={nothing} />
+function row(overrides: Partial<KafkaRecord>, fields: string[] = []): ReactNode {
+  const record: KafkaRecord = { partition: 3, offset: 6140, timestamp: -1, key: null, value: null, headers: [], size: 2048, ...overrides }
+  return <RecordRow topic="orders" record={record} expanded fields={fields} onToggle={noop} onFilter={noop} onProduced={noop} />
 }
 
-test('text of users is text, wherever it stands', () => {
-  const text = '<img src=x onerror=alert(1)>'
-  const bytes = { text, size: text.length }
-  const html = renderToStaticMarkup(line({ key: bytes, value: bytes, headers: [{ name: text, value: bytes }] }))
-  equal(html.includes('<img'), false)
-  equal(html.split('&lt;img src=x').length > 4, true)
+test('markup in a record is escaped', () => {
+  for (const text of ['<img src=x onerror=alert(1)>', '{"a": "<img src=x>"}']) {
+    const bytes = { text, size: text.length }
+    const html = renderToStaticMarkup(row({ key: bytes, value: bytes, headers: [{ name: text, value: bytes }] }))
+    equal(html.includes('<img'), false)
+    equal(html.split('&lt;img src=x').length > 4, true)
+  }
 })
 
-test('an event in a line has its place, size and headers, and its fields as columns', () => {
+test('a record row shows its offset, size, headers, fields and outcome', () => {
   const json = '{"status": "PAID", "total": 12}'
   const record = { value: { text: json, size: json.length }, headers: [{ name: 'trace', value: null }] }
-  shows(line(record), '3:6140', '2.0 KiB', '1 header', 'trace', 'href="#/topics/orders/3/6140"', 'Filter by total = 12')
-  shows(line(record, ['status']), '<small>status </small>PAID')
-  shows(line({ value: { base64: 'gqJpZAekcGFpZMM=', size: 11 } }), 'MessagePack', '{&quot;id&quot;: 7, &quot;paid&quot;: true}')
-  shows(line({}), 'no value', 'a tombstone')
-  shows(line({ transaction: 'aborted' }), '>aborted<', 'consumers skip it')
-  shows(line({ transaction: 'unknown' }), '>undecided<', 'href="#/topics/orders/transactions"')
+  shows(row(record), '>3<', '>6,140<', '>2 KiB<', '>1<', 'trace', 'href="#/topics/orders/3/6140"', 'Filter by total = 12')
+  shows(row(record, ['status']), 'data-field="status">PAID<')
+  shows(row({ value: { base64: 'gqJpZAekcGFpZMM=', size: 11 } }), 'MessagePack', 'json-key">&quot;id&quot;<', 'json-number">7<', 'json-literal">true<')
+  shows(row({}), 'no value', 'a tombstone')
+  shows(row({ transaction: 'aborted' }), '>aborted<', 'consumers skip it')
+  shows(row({ transaction: 'unknown' }, ['status']), '>undecided<', 'href="#/topics/orders/transactions"')
 })
 
 test('an ACL that esctl cannot name gets no command that would remove another one', () => {
-  const acl = { resource_type: 'TRANSACTIONAL_ID', resource_name: 't', pattern_type: 'LITERAL', principal: 'User:ann', host: '10.0.0.0/8', permission: 'ALLOW', operations: ['TWO_PHASE_COMMIT'] }
-  equal(removeCommand(acl, cluster.kafka).includes('acl remove ann two-phase-commit --transactional-id t --host 10.0.0.0/8'), true)
-  equal(removeCommand({ ...acl, resource_type: 'USER' }, cluster.kafka), '')
-  equal(removeCommand({ ...acl, principal: 'Role:ann' }, cluster.kafka), '')
-  equal(removeCommand({ ...acl, principal: 'Group:ann' }, cluster.kafka).includes('acl remove Group:ann '), true)
-  equal(removeCommand({ ...acl, principal: 'User:Group:ann' }, cluster.kafka).includes('acl remove User:Group:ann '), true)
+  const resource = { resource_type: 'TRANSACTIONAL_ID', resource_name: 't', pattern_type: 'LITERAL' }
+  const acl = { ...resource, principal: 'User:ann', host: '10.0.0.0/8', permission: 'ALLOW', operations: ['TWO_PHASE_COMMIT'] }
+  const command = (overrides: Partial<AclRow>) => aclCommand('remove', { ...acl, ...overrides })
+  equal(command({})?.join(' '), 'acl remove ann two-phase-commit --transactional-id t --host 10.0.0.0/8')
+  equal(command({ resource_type: 'USER' }), undefined)
+  equal(command({ principal: 'Role:ann' }), undefined)
+  equal(command({ principal: 'Group:ann' })?.[2], 'Group:ann')
+  equal(command({ principal: 'User:Group:ann' })?.[2], 'User:Group:ann')
 })
 
-test('a curve has gaps where nothing is known, and tells what happened', () => {
-  const history: History = { begin: 0, step_ms: 300_000, series: {}, marks: [{ at: 600_000, kind: 'election', text: 'Node 2 leads Raft group 0' }] }
-  const chart = <Chart label="Rate" history={history} lines={[{ name: '', values: [1, null, 4] }]} format={String} />
-  shows(chart, 'd="M0,74.0M2,2.0"', 'maximum 4', ': 4. Node 2 leads Raft group 0"')
-  shows(<Chart label="Rate" history={history} lines={[]} format={String} />, 'No data yet')
+test('a chart announces values, gaps and marks', () => {
+  const history: History = { begin: 0, step_ms: 300_000, points: 3, series: {}, marks: [{ at: 890_000, kind: 'election', text: 'Node 2 leads' }] }
+  const series = [
+    { label: 'A', values: [1, null, 4] },
+    { label: 'B', values: [1, null, null] },
+  ]
+  shows(<Chart title="Rate" unit="rate" history={history} series={series} />, `A 4/s, B ${MISSING}, Node 2 leads"`, '>Election<')
+  shows(<Chart title="Rate" unit="rate" history={history} series={[]} />, 'No data')
 })
 
-test('what needs somebody leads to the group, and to the topics on which it is behind', () => {
+test('a warning links to its consumer group and topics', () => {
   const topics = [{ topic: 'orders', lag_events: 1200, unread: [3, 5], unread_partitions: 7 }]
   const item = { level: 'warn' as const, kind: 'partitions_unread', sentence: 'Some partitions are unassigned.', next: 'Read.', commands: [], group: 'billing', topics }
   const disk = { level: 'bad' as const, kind: 'disk_fills', sentence: 'It is full.', next: 'Look.', commands: [], node: 2 }
-  const page = <NeedsYou items={[item, disk]} kafka="a:1" />
+  const page = <AttentionList items={[item, disk]} />
   shows(page, 'href="#/groups/billing"', 'href="#/topics/orders/readers"', '1,200 records behind; no member is assigned to partitions 3, 5 and 5 others')
   shows(page, 'href="#/topics?sort=-bytes_per_day"')
 })
 
-test('a table says by what it can be sorted', () => {
+test('only sortable columns have a header button', () => {
   const columns: Column<number>[] = [
-    { name: 'Number', cell: String, right: true, by: (row) => row },
-    { name: 'Word', cell: () => 'x' },
+    { title: 'Number', kind: 'numeric', cell: String, sort: (value) => value },
+    { title: 'Word', cell: () => 'x' },
   ]
-  shows(<Table label="Numbers" columns={columns} rows={[2, 1]} id={String} none="" />, '<button type="button" class="plain">Number', '>Word</th>')
+  shows(<Table label="Numbers" columns={columns} rows={[2, 1]} rowKey={String} empty="" />, '<button type="button">Number', '>Word</th>')
 })
 
-test('the first screen is there before any day of history is', () => {
-  const node = { id: 1, address: 'a:1', answers: true, leaving: false, version: '1', uptime_ms: 1, cores: 1, disk: { total_bytes: 4, free_bytes: 1 }, disks: [], leads: 1, behind_entries: 0 }
+test('a value whose refresh failed is marked as stale', () => {
+  shows(<Loaded resource={{ value: 7, at: 0, error: 'timed out', reload: noop }}>{String}</Loaded>, 'Data is from', 'timed out', 'stale">7<')
+})
+
+test('the overview renders before the history arrives', () => {
+  const disk = { total_bytes: 4, free_bytes: 1 }
+  const node = { id: 1, address: 'a:1', answers: true, leaving: false, version: '1', uptime_ms: 1, cores: 1, disk, disks: [], leads: 1, behind_entries: 0 }
   const state: ClusterState = {
     ...{ at: 0, level: 'warn', sentence: 'A disk is nearly full.', trouble: [], notes: [], cluster_id: 'c', node: 1, nodes: [node] },
     ...{ groups: [], topics: 3, partitions: 3, events: 5, events_per_second: 0, p99_ms: null, log: [], kafka: 'a:1', may_change: true },
   }
-  shows(<Overview live={{ state, lost: '' }} />, 'A disk is nearly full.', '25 %', 'up, leads 1 Raft group')
+  const page = (
+    <ConnectionContext value={{ state, error: '' }}>
+      <OverviewPage />
+    </ConnectionContext>
+  )
+  shows(page, 'A disk is nearly full.', '75%', '>Up<')
 })

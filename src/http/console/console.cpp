@@ -13,7 +13,7 @@ namespace {
 // The Content-Security-Policy forbids external resources, inline code and embedding in a frame.
 constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
-    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+    "font-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 std::string decompressed(const ConsoleFile& file) {
   std::vector<std::byte> room(file.size);

@@ -6,7 +6,7 @@ from typing import Any
 from harness.browser import browser, check_accessible, page, picture
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.web import Web, path, web_port
-from suites.console import DESK, PHONE, fits
+from suites.console import DESK, PHONE, command_of, fits
 from suites.logins import JSON_EVENTS, LoginCluster, change, esctl, holds_everywhere, properties
 
 PASSWORDS = {"root": "first", "ann": "second"}
@@ -157,7 +157,7 @@ def an_administrator_locks_a_user_out_and_gives_rights_on_the_page(context: Cont
             opened.get_by_text("Healthy. 3 of 3 nodes are up; the cluster tolerates one failure.").wait_for()
 
             opened.get_by_role("link", name="Access").click()
-            opened.get_by_text("Enforced", exact=True).wait_for()
+            opened.get_by_text("ACLs: enforced", exact=True).wait_for()
             opened.get_by_role("cell", name="topic ann-*").wait_for()
             check_accessible(opened)
             picture(context, opened, "access")
@@ -166,24 +166,25 @@ def an_administrator_locks_a_user_out_and_gives_rights_on_the_page(context: Cont
             dialog.get_by_label("User").fill("ann")
             dialog.get_by_label("Operation").select_option("produce")
             dialog.get_by_label("Topic").fill("secrets")
-            check("acl allow ann produce --topic secrets" in dialog.locator("code").inner_text(), "the command that does the same")
+            check("acl allow ann produce --topic secrets" in command_of(dialog), "the command that does the same")
             dialog.get_by_role("button", name="Add ACL").click()
             opened.get_by_role("cell", name="topic secrets").wait_for()
             eventually(lambda: names(Web(port, login=ANN)) == ["ann-orders", "secrets"], what="the right holds")
 
             row = opened.get_by_role("row").filter(has_text="active").filter(has_text="ann")
             row.get_by_role("button", name="Lock").click()
-            check("user alter ann --lock" in dialog.locator("code").inner_text(), "the command that does the same")
+            check("user alter ann --lock" in command_of(dialog), "the command that does the same")
             dialog.get_by_role("button", name="Lock").click()
-            opened.get_by_role("cell").get_by_text("locked", exact=True).wait_for()
+            opened.get_by_role("cell").get_by_text("Locked", exact=True).wait_for()
             eventually(lambda: Web(port, login=ANN).ask("GET", "/topics").status == 401, what="ann is locked out")
             opened.get_by_role("button", name="Log out").click()
             opened.get_by_role("heading", name="Log in").wait_for()
         with page(running, address, viewport=PHONE, color_scheme="dark") as opened:
             fits(opened)
             log_in(opened, "root", PASSWORDS["root"])
+            opened.get_by_role("button", name="Menu").click()
             opened.get_by_role("link", name="Access").click()
-            opened.get_by_role("cell").get_by_text("locked", exact=True).wait_for()
+            opened.get_by_role("cell").get_by_text("Locked", exact=True).wait_for()
             fits(opened)
             picture(context, opened, "access-phone")
     told = json.loads(esctl(context, "--output", "json", "user", "--socket", cluster[2].own_socket, "list"))

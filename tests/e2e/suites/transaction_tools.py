@@ -189,10 +189,10 @@ def the_console_shows_what_is_open_and_what_was_aborted(context: Context) -> Non
     writer.begin("first").commit()
     with browser() as running, page(running, address, viewport=DESK) as opened:
         def event(text: str, mark: str) -> Any:
-            return opened.locator(".event", has_text=text).get_by_text(mark, exact=True)
+            return opened.locator(".record", has_text=text).get_by_text(mark, exact=True)
 
         opened.goto(f"{address}/#/topics/orders")
-        opened.locator(".event", has_text="first").wait_for()
+        opened.locator(".record", has_text="first").wait_for()
         writer.begin("second")
         event("second", "undecided").wait_for()
         writer.abort()
@@ -200,7 +200,7 @@ def the_console_shows_what_is_open_and_what_was_aborted(context: Context) -> Non
         writer.begin("third")
         event("third", "undecided").wait_for()
         picture(context, opened, "events")
-        opened.get_by_role("link", name="Transactions").click()
+        opened.get_by_role("main").get_by_role("link", name="Transactions").click()
         opened.get_by_role("cell", name=ODD).wait_for()
         picture(context, opened, "transactions")
         opened.set_viewport_size(PHONE)
@@ -211,13 +211,13 @@ def the_console_shows_what_is_open_and_what_was_aborted(context: Context) -> Non
         event("third", "undecided").wait_for()
         writer.commit()
         event("third", "undecided").wait_for(state="detached")
-        check_equal(opened.locator(".event").count(), 1, "it stays, without a mark")
-        opened.get_by_role("link", name="Transactions").click()
+        check_equal(opened.locator(".record").count(), 1, "it stays, without a mark")
+        opened.get_by_role("main").get_by_role("link", name="Transactions").click()
         opened.get_by_text("No transaction is open in this topic.").wait_for()
         opened.get_by_role("link", name="Show aborted records").click()
         opened.get_by_text("Searched all records.").wait_for()
         event("second", "aborted").wait_for()
-        check_equal(opened.locator(".event").count(), 1, "events that were aborted")
+        check_equal(opened.locator(".record").count(), 1, "events that were aborted")
 
 
 @test(timeout=600, long_only=True)

@@ -1,0 +1,29 @@
+import { useCluster } from '../cluster/context'
+import { usePolled } from '../lib/hooks'
+import { query } from '../lib/http'
+import { useListView } from '../lib/route'
+import { PageHeader } from '../ui/Page'
+import { PAGE_SIZE } from '../ui/Pager'
+import { Badge, type Tone } from '../ui/Status'
+import { Acls } from './Acls'
+import { POLL_MS, type UserList } from './api'
+import { Denials } from './Denials'
+import { Users } from './Users'
+
+const MODES: Record<string, [Tone, string]> = { off: ['neutral', 'disabled'], observe: ['warn', 'observe only'], on: ['ok', 'enforced'] }
+
+export function AccessPage() {
+  const { rest, user, mayChange } = useCluster()
+  const view = useListView()
+  const users = usePolled<UserList>(`/api/users?${query({ filter: view.filter, offset: view.offset, limit: PAGE_SIZE })}`, POLL_MS)
+  const [tone, mode] = MODES[users.value?.rights ?? ''] ?? []
+  const editable = user !== null && mayChange
+  return (
+    <>
+      <PageHeader title="Access" detail={tone && <Badge tone={tone}>ACLs: {mode}</Badge>} />
+      <Users resource={users} view={view} editable={editable} />
+      {rest && <Acls editable={editable} />}
+      <Denials editable={editable} />
+    </>
+  )
+}

@@ -1,0 +1,28 @@
+// The sections of the console, in sidebar order. Their paths appear in links and must not change.
+import { Layers, LayoutDashboard, Server, ShieldCheck, Users, type LucideIcon } from 'lucide-react'
+import type { ReactNode } from 'react'
+
+import { AccessPage } from '../access/AccessPage'
+import { GroupPage } from '../groups/GroupPage'
+import { GroupsPage } from '../groups/GroupsPage'
+import { NodesPage } from '../nodes/NodesPage'
+import { OverviewPage } from '../overview/OverviewPage'
+import { TopicPage } from '../topics/TopicPage'
+import { TopicsPage } from '../topics/TopicsPage'
+
+export interface Section {
+  path: string
+  title: string
+  icon: LucideIcon
+  page: (name?: string, tab?: string) => ReactNode // receives the second and third segment of the route
+}
+
+export const OVERVIEW: Section = { path: '', title: 'Overview', icon: LayoutDashboard, page: () => <OverviewPage /> }
+
+export const SECTIONS: Section[] = [
+  OVERVIEW,
+  { path: 'topics', title: 'Topics', icon: Layers, page: (name, tab = '') => (name ? <TopicPage name={name} tab={tab} /> : <TopicsPage />) },
+  { path: 'groups', title: 'Consumer groups', icon: Users, page: (name) => (name ? <GroupPage name={name} /> : <GroupsPage />) },
+  { path: 'nodes', title: 'Nodes', icon: Server, page: () => <NodesPage /> },
+  { path: 'access', title: 'Access', icon: ShieldCheck, page: () => <AccessPage /> },
+]

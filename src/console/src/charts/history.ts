@@ -1,0 +1,72 @@
+// Loads /api/history for the time range in the URL.
+import { useMemo } from 'react'
+
+import { usePolled, type Polled } from '../lib/hooks'
+import { query } from '../lib/http'
+import { useRoute } from '../lib/route'
+
+export type Values = (number | null)[] // null is a gap
+
+export interface History {
+  begin: number
+  step_ms: number
+  points: number
+  series: Record<string, Values>
+  nodes?: { id: number; series: Record<string, Values> }[]
+  marks: { at: number; kind: string; text: string }[]
+}
+
+const SHORTEST = { value: '10m', label: '10 min', minutes: 10 }
+
+export const RANGES = [
+  SHORTEST,
+  { value: '1h', label: '1 h', minutes: 60 },
+  { value: '6h', label: '6 h', minutes: 360 },
+  { value: '24h', label: '24 h', minutes: 1440 },
+]
+
+const MINUTE_MS = 60_000
+const SHORTEST_POLL_MS = 5000
+
+export function useRange() {
+  const selected = useRoute().parameters.get('range')
+  return RANGES.find(({ value }) => value === selected) ?? SHORTEST
+}
+
+// Keeps the last `minutes` and drops the time before the first value, so that a new cluster's curves fill their charts.
+export function zoomed(history: History, minutes: number): History {
+  const { begin, step_ms: step, points, nodes = [] } = history
+  const all = [history, ...nodes].flatMap(({ series }) => Object.values(series))
+  let start = Math.max(0, points - 1 - Math.ceil((minutes * MINUTE_MS) / step))
+  while ((points - 1 - start) * step > MINUTE_MS && all.every((values) => values[start] === null)) ++start
+  const slice = (series: History['series']) => Object.fromEntries(Object.entries(series).map(([name, values]) => [name, values.slice(start)]))
+  return {
+    ...history,
+    begin: begin + start * step,
+    points: points - start,
+    series: slice(history.series),
+    nodes: nodes.map(({ id, series }) => ({ id, series: slice(series) })),
+  }
+}
+
+export function useHistory(subject: { topic?: string; group?: string } = {}): Polled<History> {
+  const { minutes } = useRange()
+  const shortest = minutes === SHORTEST.minutes
+  const polled = usePolled<History>(`/api/history?${query({ ...subject, hours: Math.ceil(minutes / 60) })}`, shortest ? SHORTEST_POLL_MS : MINUTE_MS)
+  const value = useMemo(() => (polled.value && shortest ? zoomed(polled.value, minutes) : polled.value), [polled.value, shortest, minutes])
+  return { ...polled, value }
+}
+
+export interface Series {
+  label: string
+  values: Values | undefined
+}
+
+export function perNode(history: History, name: string): Series[] {
+  return (history.nodes ?? []).map(({ id, series }) => ({ label: `Node ${id}`, values: series[name] }))
+}
+
+// Returns the marks within the interval of a data point.
+export function marksAt({ marks, begin, step_ms: step }: History, index: number): History['marks'] {
+  return marks.filter(({ at }) => Math.floor((at - begin) / step) === index)
+}

@@ -1,0 +1,50 @@
+export interface Disk {
+  total_bytes: number
+  free_bytes: number
+}
+
+export interface NodeState {
+  id: number
+  address: string
+  console_url?: string | null // null if the node is down or its console is not reachable from other machines
+  answers: boolean
+  leaving: boolean
+  version: string
+  uptime_ms: number
+  cores: number
+  disk: Disk | null // the disk of the data directory
+  disks: (Disk & { directory: string })[]
+  leads: number
+  behind_entries: number | null // null: a leader does not know the position of this node
+}
+
+export interface RaftGroup {
+  group: number
+  leader: number | null
+  term: number
+  elected_ms: number | null
+  voters: number[]
+}
+
+export type Level = 'ok' | 'warn' | 'bad'
+
+export interface ClusterState {
+  at: number
+  hidden?: boolean // the user lacks Describe on the cluster, so only `sentence` is meaningful
+  level: Level
+  sentence: string
+  trouble: string[] // all problems; `sentence` names the first
+  notes: string[] // notices that do not indicate a failure
+  cluster_id: string
+  node: number // the node that serves this page
+  nodes: NodeState[]
+  groups: RaftGroup[]
+  topics: number | null
+  partitions: number
+  events: number
+  events_per_second: number
+  p99_ms: number | null
+  log: { at: number; text: string }[]
+  kafka: string
+  may_change: boolean
+}

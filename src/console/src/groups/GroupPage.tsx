@@ -1,0 +1,120 @@
+import { useEffect, useRef, useState } from 'react'
+
+import { Chart } from '../charts/Chart'
+import { useHistory } from '../charts/history'
+import { RangePicker } from '../charts/RangePicker'
+import { useCluster } from '../cluster/context'
+import { count, duration, MISSING } from '../lib/format'
+import { usePolled } from '../lib/hooks'
+import { query, segment } from '../lib/http'
+import { link, useListView } from '../lib/route'
+import { PageHeader, SectionHeader } from '../ui/Page'
+import { PAGE_SIZE } from '../ui/Pager'
+import { Panel, Stat, Stats } from '../ui/Panel'
+import { Loaded } from '../ui/States'
+import { Notice } from '../ui/Status'
+import { Table, type Column } from '../ui/Table'
+import type { Group, GroupPartition } from './api'
+import { GroupActions } from './GroupActions'
+import { Lag, StateBadge } from './GroupTable'
+
+const STALLED_MS = 10_000
+
+// Returns true if the consumer group has members and lag, but its offsets have stopped advancing.
+function useStalled(group: Group | undefined): boolean {
+  const last = useRef({ committed: -1, since: 0 })
+  const [stalled, setStalled] = useState(false)
+  useEffect(() => {
+    if (!group) return
+    const { committed } = group
+    const now = performance.now()
+    if (committed !== last.current.committed) last.current = { committed, since: now }
+    setStalled(group.members.length > 0 && group.lag_events > 0 && now - last.current.since > STALLED_MS)
+  }, [group])
+  return stalled
+}
+
+function committedOffset({ topic, partition, committed }: GroupPartition) {
+  return committed === null ? 'none' : <a href={link('topics', topic, partition, committed)}>{count(committed)}</a>
+}
+
+const partitionColumns: Column<GroupPartition>[] = [
+  { title: 'Topic', sort: (row) => row.topic, cell: (row) => <a href={link('topics', row.topic)}>{row.topic}</a> },
+  { title: 'Partition', kind: 'numeric', sort: (row) => row.partition, cell: (row) => row.partition },
+  { title: 'Committed offset', kind: 'numeric', cell: committedOffset },
+  { title: 'End offset', kind: 'numeric', cell: (row) => count(row.end) },
+  { title: 'Lag (records)', kind: 'numeric', sort: (row) => row.lag_events ?? -1, cell: (row) => count(row.lag_events) },
+  { title: 'Lag (time)', kind: 'numeric', sort: (row) => row.lag_ms ?? -1, cell: (row) => duration(row.lag_ms || null) },
+  { title: 'Member', kind: 'long', cell: (row) => <small>{row.member ?? 'Unassigned'}</small> },
+]
+
+const memberColumns: Column<Group['members'][number]>[] = [
+  { title: 'Member id', cell: (member) => <code>{member.id}</code> },
+  { title: 'Client id', kind: 'long', cell: (member) => member.client_id },
+  { title: 'Host', cell: (member) => member.host },
+  { title: 'Partitions', kind: 'numeric', sort: (member) => member.partitions, cell: (member) => count(member.partitions) },
+]
+
+function LagCharts({ group }: { group: string }) {
+  return (
+    <Loaded resource={useHistory({ group })}>
+      {(history) => (
+        <div className="grid">
+          <Chart title="Lag (records)" unit="count" history={history} series={[{ label: 'All partitions', values: history.series['lag_events'] }]} />
+          <Chart title="Lag (time)" unit="ms" history={history} series={[{ label: 'Oldest record', values: history.series['lag_ms'] }]} />
+        </div>
+      )}
+    </Loaded>
+  )
+}
+
+export function GroupPage({ name }: { name: string }) {
+  const { mayChange } = useCluster()
+  const view = useListView()
+  const resource = usePolled<Group>(`/api/groups/${segment(name)}?${query({ offset: view.offset, limit: PAGE_SIZE })}`)
+  const { value } = resource
+  const stalled = useStalled(value) && value?.level === 'ok'
+  const level = stalled ? 'warn' : (value?.level ?? 'ok')
+  const problem = stalled ? 'The consumer group is active, but is not committing offsets.' : value?.sentence
+  return (
+    <>
+      <PageHeader title={name} parent={{ title: 'Consumer groups', href: link('groups') }} detail={value && <StateBadge state={value.state} level={level} />}>
+        {mayChange && value && <GroupActions group={value} onChange={resource.reload} />}
+      </PageHeader>
+      <Loaded resource={resource}>
+        {(group) => (
+          <>
+            {problem && <Notice tone={level}>{problem}</Notice>}
+            <Stats>
+              <Stat label="Lag (records)">
+                <Lag group={group} />
+              </Stat>
+              <Stat label="Lag (time)">{duration(group.lag_ms || null)}</Stat>
+              <Stat label="Members">{count(group.members.length)}</Stat>
+              <Stat label="Topics">{count(group.topics.length)}</Stat>
+              <Stat label="Partitions">{count(group.total)}</Stat>
+              <Stat label="Assignor">{group.assignor || MISSING}</Stat>
+            </Stats>
+            <SectionHeader title="Metrics">
+              <RangePicker />
+            </SectionHeader>
+            <LagCharts group={name} />
+            <Panel title="Partitions">
+              <Table
+                label="Partitions"
+                columns={partitionColumns}
+                rows={group.partitions}
+                rowKey={(row) => `${row.topic}:${row.partition}`}
+                empty="The consumer group has no committed offsets."
+                server={{ view, total: group.total }}
+              />
+            </Panel>
+            <Panel title="Members">
+              <Table label="Members" columns={memberColumns} rows={group.members} rowKey={({ id }) => id} empty="The consumer group has no active members." />
+            </Panel>
+          </>
+        )}
+      </Loaded>
+    </>
+  )
+}

@@ -1,0 +1,78 @@
+import { Chart } from '../charts/Chart'
+import { perNode, useHistory } from '../charts/history'
+import { RangePicker } from '../charts/RangePicker'
+import type { RaftGroup } from '../cluster/api'
+import { useConnection } from '../cluster/context'
+import { WithState } from '../cluster/WithState'
+import { count, duration } from '../lib/format'
+import { Command, CommandMenu } from '../ui/Command'
+import { PageHeader, SectionHeader } from '../ui/Page'
+import { Panel } from '../ui/Panel'
+import { Loaded } from '../ui/States'
+import { Badge } from '../ui/Status'
+import { Table, type Column } from '../ui/Table'
+import { ClusterLog } from './ClusterLog'
+import { NodeTable } from './NodeTable'
+
+const raftColumns: Column<RaftGroup>[] = [
+  { title: 'Raft group', cell: ({ group }) => group },
+  { title: 'Leader', cell: ({ leader }) => (leader === null ? <Badge tone="bad">None</Badge> : `Node ${leader}`) },
+  { title: 'Voters', cell: ({ voters }) => voters.join(', ') },
+  { title: 'Term', kind: 'numeric', cell: ({ term }) => count(term) },
+  { title: 'Leader for', kind: 'numeric', cell: (group) => duration(group.elected_ms) },
+]
+
+function NodeCharts() {
+  return (
+    <Loaded resource={useHistory()}>
+      {(history) => (
+        <div className="grid">
+          <Chart title="Produce latency, p99" unit="ms" history={history} series={perNode(history, 'p99_ms')} />
+          <Chart title="Replication lag" unit="ms" history={history} series={perNode(history, 'behind_ms')} />
+          <Chart title="Free disk space" unit="bytes" history={history} series={perNode(history, 'disk_free_bytes')} />
+        </div>
+      )}
+    </Loaded>
+  )
+}
+
+function MembershipCommands() {
+  const nextId = Math.max(0, ...(useConnection().state?.nodes ?? []).map((node) => node.id)) + 1
+  return (
+    <CommandMenu label="Add or decommission">
+      <p>Add a node with esctl:</p>
+      <Command args={['node', 'add', '--id', String(nextId), '--peer', 'HOST:9192', '--kafka', 'HOST:9092']} />
+      <p>A node transfers its leadership before it is removed. The command fails unless a majority of the remaining nodes is up.</p>
+      <Command args={['node', 'remove', '--id', 'ID']} />
+    </CommandMenu>
+  )
+}
+
+export function NodesPage() {
+  return (
+    <>
+      <PageHeader title="Nodes">
+        <MembershipCommands />
+      </PageHeader>
+      <WithState>
+        {(state) => (
+          <>
+            <Panel>
+              <NodeTable nodes={state.nodes} />
+            </Panel>
+            <SectionHeader title="Metrics">
+              <RangePicker />
+            </SectionHeader>
+            <NodeCharts />
+            <div className="grid">
+              <Panel title="Raft groups">
+                <Table label="Raft groups" columns={raftColumns} rows={state.groups} rowKey={({ group }) => group} empty="No node is reachable." />
+              </Panel>
+              <ClusterLog state={state} />
+            </div>
+          </>
+        )}
+      </WithState>
+    </>
+  )
+}
