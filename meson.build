@@ -104,7 +104,8 @@ subdir('tests')
 
 # The programs sit at the top of the build directory.
 executable('escd', escd_sources, dependencies: [libraries['app']] + allocator, install: true)
-executable('esctl', esctl_sources, dependencies: [libraries['client'], libraries['wal'], build_commit, dep_cli11, dep_fmt, threads],
+executable('esctl', esctl_sources,
+           dependencies: [libraries['client'], libraries['json'], libraries['wal'], build_commit, dep_cli11, dep_fmt, dep_re2, threads],
            override_options: off_data_path, install: true)
 executable('esc-bench', esc_bench_main, dependencies: [esc_bench_library, build_commit, dep_cli11],
            override_options: off_data_path, install: true)

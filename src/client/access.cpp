@@ -10,8 +10,8 @@
 
 #include "esc/base/saved_text.h"
 #include "esc/base/text.h"
+#include "esc/client/small_file.h"
 #include "properties.h"
-#include "small_file.h"
 #include "token_source.h"
 
 namespace esc::client {
@@ -331,6 +331,18 @@ Status take_client_certificate(Settings& properties, Access& access) {
   return {};
 }
 
+// Kafka's clients allow spaces around an address, and a protocol such as SSL:// before it.
+std::string bootstrap_servers_of(Settings& properties) {
+  std::istringstream list(first_of(properties, {"bootstrap.servers", "metadata.broker.list"}));
+  std::string addresses;
+  for (std::string item; std::getline(list, item, ',');) {
+    std::string_view address = strip_blanks(item);
+    if (address.contains("://")) address.remove_prefix(address.find("://") + 3);
+    if (!address.empty()) addresses.append(addresses.empty() ? "" : ",").append(address);
+  }
+  return addresses;
+}
+
 bool holds_secret(const Access& access) {
   const auto& own = access.client_certificate;
   if (own && !(own->key.pem.empty() && own->store_password.empty() && own->key_password.empty())) return true;
@@ -340,7 +352,7 @@ bool holds_secret(const Access& access) {
 
 }  // namespace
 
-Result<Access> parse_access(std::string_view saved) {
+Result<Access> parse_access(std::string_view saved, BootstrapServers servers) {
   const auto text = decode_saved_text(saved);
   if (!text) return reject(text.error());
   Settings properties(*text);
@@ -369,17 +381,18 @@ Result<Access> parse_access(std::string_view saved) {
       access.notes.emplace_back("the quotes around the user or the password are sent as part of it");
     access.login = std::move(*login);
   }
+  if (servers == BootstrapServers::use) access.bootstrap = bootstrap_servers_of(properties);
   note_unused(properties, access.notes);
   return access;
 }
 
-Result<AccessFile> read_access(const std::string& path) {
+Result<AccessFile> read_access(const std::string& path, BootstrapServers servers) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return std::unexpected(system_error("cannot read " + shown(path)));
   if (S_ISDIR(status.st_mode)) return reject(shown(path) + " is a directory, not a properties file");
   const auto text = read_small_file(path);
   if (!text) return std::unexpected(text.error());
-  auto access = parse_access(*text);
+  auto access = parse_access(*text, servers);
   if (!access) return fail(access.error().code, shown(path) + ": " + access.error().message);
   const bool is_exposed = holds_secret(*access) && (status.st_mode & (S_IRGRP | S_IROTH)) != 0;
   return AccessFile{.access = std::move(*access), .is_exposed = S_ISREG(status.st_mode) && is_exposed};
@@ -400,9 +413,9 @@ std::vector<std::string> warnings_of(const AccessFile& file, const std::string& 
   return warnings;
 }
 
-Result<std::vector<std::string>> use_command_config(const std::string& path) {
+Result<std::vector<std::string>> use_command_config(const std::string& path, BootstrapServers servers) {
   if (path.empty()) return {};
-  auto file = read_access(path);
+  auto file = read_access(path, servers);
   if (!file) return std::unexpected(std::move(file.error()));
   std::vector<std::string> warnings = warnings_of(*file, path);
   program_access() = std::move(file->access);

@@ -137,11 +137,23 @@ Result<std::string> BlockingClient::present(std::string_view token) {
                  std::move(why));
 }
 
-Result<ByteView> BlockingClient::exchange(wire::ApiKey api, ByteView request) {
+bool BlockingClient::grow_request_buffer() {
+  if (request_bytes_ >= client_program_.request_bytes_max) return false;
+  request_bytes_ = std::min(request_bytes_ * 4, client_program_.request_bytes_max);
+  request_ = std::make_unique_for_overwrite<std::byte[]>(request_bytes_);
+  return true;
+}
+
+Status BlockingClient::send_encoded(wire::ApiKey api, ByteView request) {
   if (request.empty()) return failure(api, Kind::request_too_long, Errc::too_large);
+  if (socket_ != nullptr) socket_->queue(request);
+  if (const auto sent = transfer(api, Until::sent); !sent) return std::unexpected(sent.error());
+  return {};
+}
+
+Result<ByteView> BlockingClient::transfer(wire::ApiKey api, Until until) {
   if (socket_ == nullptr) return failure(api, Kind::closed, Errc::closed, "an earlier request failed");
   auto socket = std::exchange(socket_, nullptr);  // restored on success
-  socket->queue(request);
   bool open = true;
   int error = 0;
   while (true) {
@@ -150,7 +162,11 @@ Result<ByteView> BlockingClient::exchange(wire::ApiKey api, ByteView request) {
       (void)socket->receive();  // a TLS alert may have arrived
       return explain_close(api, *socket, Kind::not_sent, error);
     }
-    if (const auto message = socket->next_message()) {
+    if (until == Until::sent && !socket->pending()) {
+      socket_ = std::move(socket);
+      return ByteView();
+    }
+    if (const auto message = until == Until::response ? socket->next_message() : std::nullopt) {
       const auto body = request_tracker_.take(*message);
       if (!body) return unreadable(api, body.error());
       socket_ = std::move(socket);

@@ -67,14 +67,6 @@ Result<BlockingClient> BlockingCluster::controller(Deadline deadline) {
   return BlockingClient::connect(address, client_program_, deadline, deadline);
 }
 
-Result<Coordinator> BlockingCluster::coordinator_of(std::string_view name, Deadline deadline, KeyType type) {
-  auto client = any(deadline);
-  if (!client) return std::unexpected(client.error());
-  const auto answer = client->call<wire::FindCoordinatorResponse>(ask_for_coordinator(name, type));
-  if (!answer) return std::unexpected(answer.error());
-  return coordinator_in(answer->message);
-}
-
 Result<TopicMap> BlockingCluster::look(BlockingClient& client, const std::string& topic) {
   const auto metadata = metadata_of(client, {&topic, 1});
   if (!metadata) return std::unexpected(metadata.error());

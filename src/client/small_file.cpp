@@ -1,4 +1,4 @@
-#include "small_file.h"
+#include "esc/client/small_file.h"
 
 #include <array>
 #include <cerrno>

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "esc/base/wall_clock.h"
-#include "small_file.h"
+#include "esc/client/small_file.h"
 
 namespace esc::client {
 namespace {

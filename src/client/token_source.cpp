@@ -5,7 +5,7 @@
 
 #include "esc/base/saved_text.h"
 #include "esc/base/text.h"
-#include "small_file.h"
+#include "esc/client/small_file.h"
 
 namespace esc::client {
 namespace {

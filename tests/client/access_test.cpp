@@ -160,6 +160,13 @@ TEST(Access, is_the_same_in_utf16) {
   EXPECT_TRUE(read(saved).notes.empty());
 }
 
+TEST(Access, returns_the_bootstrap_servers_on_request) {
+  const auto access = parse_access("bootstrap.servers = SSL://a:1, [::1]:2 ,\n", BootstrapServers::use);
+  ASSERT_TRUE(access.has_value());
+  EXPECT_EQ(access->bootstrap, "a:1,[::1]:2");
+  EXPECT_TRUE(access->notes.empty());
+}
+
 TEST(Access, reports_every_setting_that_it_does_not_use) {
   using Notes = std::vector<std::string>;
   EXPECT_EQ(read("bootstrap.servers=a:1\nsecurity.protocol=SSL\nssl.provider=k\nsasl.password=x\n").notes,

@@ -101,6 +101,21 @@ TEST(BlockingClient, a_request_that_is_too_long_leaves_the_connection_as_it_was)
   EXPECT_TRUE(client->call<wire::MetadataResponse>(wire::MetadataRequest{}));
 }
 
+TEST(BlockingClient, pipelined_responses_are_decoded_in_the_version_of_their_request) {
+  const Server server({test::versions_answer(1),
+                       test::answer_to(2, wire::MetadataResponse{.controller_id = 7}, 2),
+                       test::answer_to(3, wire::MetadataResponse{.controller_id = 8}, 5)});
+  auto client = connect(server.address());
+  ASSERT_TRUE(client.has_value()) << client.error().message;
+  ASSERT_TRUE(client->send(wire::MetadataRequest{}, 2));
+  ASSERT_TRUE(client->send(wire::MetadataRequest{}));
+  for (const int controller : {7, 8}) {
+    const auto reply = client->receive<wire::MetadataResponse>();
+    ASSERT_TRUE(reply.has_value()) << reply.error().message;
+    EXPECT_EQ(reply->message.controller_id, controller);
+  }
+}
+
 TEST(BlockingClient, waits_until_its_deadline_and_no_longer) {
   const Port port;
   port.listen();  // and nobody accepts

@@ -129,7 +129,10 @@ std::string_view& program_client_id() {
 }
 
 client::ClientProgram speaker() {
-  return {.client_id = program_client_id(), .explain = explain, .access = &client::program_access()};
+  return {.client_id = program_client_id(),
+          .explain = explain,
+          .access = &client::program_access(),
+          .request_bytes_max = client::kMessageBytesMax};
 }
 
 }  // namespace

@@ -79,10 +79,14 @@ Result<TopicMaps> find_leaders_of(const Bootstrap& bootstrap, const std::vector<
   if (!client) return std::unexpected(client.error());
   const auto metadata = metadata_of(*client, topics);
   if (!metadata) return std::unexpected(metadata.error());
+  return leaders_in(metadata->message);
+}
+
+TopicMaps leaders_in(const wire::MetadataResponse& metadata) {
   TopicMaps maps;
-  for (const auto& topic : metadata->message.topics) {
+  for (const auto& topic : metadata.topics) {
     if (topic.error_code == ErrorCode::none && topic.name)
-      maps.emplace(*topic.name, client::map_of(metadata->message, topic));
+      maps.emplace(*topic.name, client::map_of(metadata, topic));
   }
   return maps;
 }

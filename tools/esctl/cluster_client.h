@@ -31,6 +31,8 @@ using client::TopicMap;
 using TopicMaps = std::map<std::string, TopicMap>;
 [[nodiscard]] Result<TopicMaps> find_leaders_of(const Bootstrap& bootstrap,
                                                 const std::vector<std::string>& topics, Deadline deadline);
+// Returns the leaders of the topics that have no error in `metadata`.
+[[nodiscard]] TopicMaps leaders_in(const wire::MetadataResponse& metadata);
 
 // ensure_topic() creates this topic if it is missing, and waits until every partition has a leader. It
 // retries after retriable errors.

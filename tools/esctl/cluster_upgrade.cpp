@@ -86,11 +86,21 @@ Json to_json(const wire::UpgradeResponse& answer) {
   return json.set("brings", std::move(brings));
 }
 
+std::string nodes_to_upgrade(const wire::UpgradeResponse& response) {
+  std::string nodes;
+  for (const auto& node : response.nodes) {
+    if (node.level_max >= response.level_max) continue;
+    nodes += fmt::format("{}node {} {}", nodes.empty() ? "" : ", ", node.node_id,
+                         node.level_max == 0 ? "(down, feature level unknown)"
+                                             : fmt::format("(feature level {})", node.level_max));
+  }
+  return nodes;
+}
+
 std::string next_step(const wire::UpgradeResponse& answer) {
   if (answer.level >= answer.level_max) return "The upgrade is complete.";
   if (!can_follow(answer))
-    return "Not ready to finalize. Upgrade the nodes that support only a lower feature level, and start the "
-           "nodes whose feature level is unknown.";
+    return fmt::format("Not ready to finalize. Start the new release on {}.", nodes_to_upgrade(answer));
   return "Ready to finalize: run esctl cluster upgrade --finalize. After that, you cannot downgrade to the "
          "previous release.";
 }
@@ -123,18 +133,11 @@ Status cluster_upgrade(const Options& options, bool finalizes) {
   if (!answer) return std::unexpected(answer.error());
   const wire::UpgradeResponse& said = answer->message;
   if (finalizes && !can_follow(said)) {
-    std::string who;
-    for (const auto& node : said.nodes) {
-      if (node.level_max >= said.level_max) continue;
-      who += fmt::format("{}node {} {}", who.empty() ? "" : ", ", node.node_id,
-                         node.level_max == 0 ? "(down, feature level unknown)"
-                                             : fmt::format("(feature level {})", node.level_max));
-    }
     return fail(
         Errc::invalid_argument,
         fmt::format("cannot finalize the upgrade because feature level {} is not supported by {}. Start the "
                     "new release on each listed node, or remove the node with esctl node remove",
-                    said.level_max, who));
+                    said.level_max, nodes_to_upgrade(said)));
   }
   if (options.output == Output::json) {
     fmt::print("{}\n", to_json(said).text());

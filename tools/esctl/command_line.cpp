@@ -3,39 +3,11 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
-#include <memory>
+
+#include "esc/base/moment.h"
+#include "esc/base/quantity.h"
 
 namespace esc::esctl {
-
-namespace {
-
-// Shell completion parses the help, so it offers the same names.
-class HelpFormatter final : public CLI::Formatter {
- public:
-  std::string make_subcommand(const CLI::App* command) const override {
-    return fmt::format("{:<{}}{}\n", "  " + command->get_name(), get_column_width(),
-                       command->get_description());
-  }
-
-  std::string make_option_name(const CLI::Option* option, bool is_positional) const override {
-    std::string names = CLI::Formatter::make_option_name(option, is_positional);
-    const std::size_t last = names.rfind(',');
-    if (last != std::string::npos && is_former_name(*option, names.substr(last + 1))) names.resize(last);
-    return names;
-  }
-};
-
-}  // namespace
-
-bool is_former_name(const CLI::Option& option, const std::string& name) {
-  return (name == "--close" && option.check_name("--enforce")) ||
-         (name == "--group" && option.check_name("--raft-group"));
-}
-
-void set_help_format(CLI::App& root) {
-  root.formatter(std::make_shared<HelpFormatter>());
-  root.get_formatter()->column_width(34);
-}
 
 Result<ExitCode> plain(const Status& status) {
   if (!status) return std::unexpected(status.error());
@@ -59,14 +31,74 @@ std::string check_address(const std::string& text) {
   return {};
 }
 
+std::string check_config(const std::string& text) {
+  const auto equals = text.find('=');
+  if (equals != std::string::npos && equals != 0) return {};
+  return fmt::format("'{}' is not KEY=VALUE, for example retention.ms=86400000", text);
+}
+
+std::string server_setting(const std::string& text) {
+  const auto equals = text.find('=');
+  return text.substr(0, equals + 1) + plain_setting(text.substr(0, equals), typed(text.substr(equals + 1)));
+}
+
+std::string in_seconds(std::string& text) {
+  const bool has_unit = !text.empty() && (text.back() < '0' || text.back() > '9') && text.back() != '.';
+  if (!has_unit) return {};
+  const auto milliseconds = parse_length(text);
+  if (!milliseconds)
+    return fmt::format("'{}' is not a duration. Use a number of seconds, or a value such as 500ms or 2min",
+                       text);
+  text = fmt::format("{}", static_cast<double>(*milliseconds) / 1000);
+  return {};
+}
+
+std::string check_not_empty(const std::string& text) {
+  return text.empty() ? "the value must not be empty" : "";
+}
+
+CLI::Validator decimal_from(std::int64_t lowest) {
+  const auto convert = [lowest](std::string& text) -> std::string {
+    const auto number = parse_integer(text.substr(text.starts_with('+') ? 1 : 0));
+    if (!number) return fmt::format("'{}' is not an integer", shown(text));
+    text = std::to_string(*number);
+    return *number < lowest ? fmt::format("the value must be at least {}", lowest) : "";
+  };
+  return {convert, ""};
+}
+
+void take_names(CLI::App& command, const char* label, const char* meaning, NameSelection& selection) {
+  constexpr int kNamesMax = CLI::detail::expected_max_vector_size;
+  const auto* regex = command.add_flag("-r,--regex", selection.regex,
+                                       "Treat the names as regular expressions that match a whole name");
+  // With allow_extra_args, CLI11 would read an argument such as [ab].*[0-9] as a list and remove its outer
+  // brackets. Without it, a positional takes only its minimum number of arguments, which the TakeAll policy
+  // does not enforce.
+  command.add_option(label, selection.names, meaning)
+      ->required()
+      ->allow_extra_args(false)
+      ->expected(kNamesMax, kNamesMax)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->option_text("TEXT ... REQUIRED")
+      ->check([regex](const std::string& name) { return regex->count() > 0 ? check_pattern(name) : ""; });
+}
+
+void take_names_to_delete(CLI::App& command, const char* label, const char* meaning,
+                          NameSelection& selection) {
+  take_names(command, label, meaning, selection);
+  command.add_flag("--execute", selection.execute, "Delete the matches of --regex (default: only list them)")
+      ->needs("--regex");
+}
+
 void add_socket(CLI::App& command, Options& options) {
   command.add_option("--socket", options.socket, "Admin socket of a node (admin.sock in its data_dir)")
       ->type_name("PATH");
 }
 
 void take_partitions(CLI::App& command, std::vector<std::int32_t>& partitions) {
-  command.add_option("--partition", partitions, "Apply only to this partition; may be repeated")
-      ->check(CLI::Range(0, 1'000'000))
+  command.add_option("-p,--partition", partitions, "Apply only to this partition; may be repeated")
+      ->check(CLI::Range(0, 1'000'000).description(""))
+      ->delimiter(',')
       ->allow_extra_args(false);
 }
 

@@ -12,8 +12,13 @@
 
 #include "acl_words.h"
 #include "client.h"
+#include "connection_settings.h"
 #include "esc/base/result.h"
+#include "esc/client/transactions.h"
+#include "name_selection.h"
 #include "outcome.h"
+#include "record_input.h"
+#include "session.h"
 
 namespace esc::esctl {
 
@@ -21,9 +26,10 @@ enum class Output { table, json };
 
 // The global options.
 struct Options {
-  std::string bootstrap = "127.0.0.1:9092";  // one or more HOST:PORT, comma-separated
-  bool names_bootstrap = false;              // `bootstrap` was set explicitly
-  std::string socket{};                      // the path of an admin socket, or empty
+  std::string bootstrap = kDefaultBootstrap;  // one or more HOST:PORT, comma-separated
+  bool names_bootstrap = false;               // `bootstrap` is not the default
+  ConnectionOptions given{};
+  std::string socket{};  // the path of an admin socket, or empty
   double timeout_s = 10;
   Output output = Output::table;
 
@@ -32,6 +38,7 @@ struct Options {
            std::chrono::milliseconds(static_cast<std::int64_t>(timeout_s * 1000));
   }
   [[nodiscard]] std::vector<std::string> addresses() const { return client::addresses_in(bootstrap); }
+  [[nodiscard]] Session session() const { return {addresses(), std::chrono::milliseconds(timeout_ms())}; }
   [[nodiscard]] std::int32_t timeout_ms() const { return static_cast<std::int32_t>(timeout_s * 1000); }
 };
 
@@ -53,7 +60,7 @@ struct TopicAlterOptions {
 };
 
 struct TopicDeleteOptions {
-  std::vector<std::string> names;
+  NameSelection selection;
   bool if_exists = false;
 };
 struct TopicEmptyOptions {
@@ -62,22 +69,41 @@ struct TopicEmptyOptions {
   std::string before = "latest";         // an offset, or a time
   bool execute = false;                  // false for a dry run
 };
-struct TopicSendOptions {
-  std::string name;
-  std::optional<std::string> key;
-  std::optional<std::string> value;       // read from standard input if unset
-  bool tombstone = false;                 // the value is null
-  std::vector<std::string> headers;       // NAME=VALUE, or NAME for a null value
-  std::optional<std::int32_t> partition;  // chosen from the key if unset
-  bool base64 = false;                    // the key, value and headers are given in base64
+struct TopicProduceOptions {
+  std::string topic;
+  RecordOptions record;
+  bool tombstone = false;                // produce one record with a null value
+  std::optional<std::string> delimiter;  // see LineReader
+  wire::Codec codec = wire::Codec::none;
 };
+struct TopicConsumeOptions {
+  std::vector<std::string> topics;
+  std::vector<std::int32_t> partitions;  // empty for all partitions
+  std::string from = "start";
+  std::string until = "end";
+  bool follow = false;
+  std::int64_t count = INT64_MAX;
+  std::string format = "%v\\n";
+  std::optional<std::string> group;
+  client::Isolation isolation = client::Isolation::read_committed;
+};
+struct GroupListOptions {
+  std::string sort = "name";  // name, lag or seconds
+  bool no_lag = false;
+};
+enum class GroupDetails : std::uint8_t { members, lag };
 struct GroupResetOptions {
   std::string group;
-  std::string topic;
+  std::vector<std::string> topics;
+  bool all_topics = false;               // the topics with committed offsets
   std::vector<std::int32_t> partitions;  // empty for all partitions
-  std::string to;                        // earliest, latest, an offset, or a time
-  bool execute = false;                  // false for a dry run
-  bool create = false;                   // allow a consumer group that does not exist yet
+  // Exactly one of `to`, `shift` and `file` is set.
+  std::string to;
+  std::optional<std::int64_t> shift;
+  std::string file;
+  bool exports = false;  // print the new offsets as CSV
+  bool execute = false;  // false for a dry run
+  bool create = false;   // allow a consumer group that does not exist yet
 };
 struct TransactionListOptions {
   bool open = false;                 // list only open transactions
@@ -161,24 +187,32 @@ struct WalDumpOptions {
 [[nodiscard]] Status topic_create(const Options& options, const TopicCreateOptions& topic);
 // Lists topics. Names that begin with "__" are included only if `internal` is true.
 [[nodiscard]] Status topic_list(const Options& options, bool internal);
-[[nodiscard]] Status topic_describe(const Options& options, const std::string& name);
+[[nodiscard]] Status topic_describe(const Options& options, const NameSelection& selection);
 [[nodiscard]] Status topic_alter(const Options& options, const TopicAlterOptions& topic);
 // Makes the node the leader of these partitions, and thus of all other partitions in their Raft groups.
 [[nodiscard]] Status topic_lead(const Options& options, const TopicLeadOptions& lead);
 // Produces one record.
-[[nodiscard]] Status topic_send(const Options& options, const TopicSendOptions& event);
+[[nodiscard]] Status topic_send(const Options& options, const TopicProduceOptions& wanted);
+// Produces one record per line of standard input, unless the options give the value.
+[[nodiscard]] Status topic_produce(const Options& options, const TopicProduceOptions& wanted);
+[[nodiscard]] Status topic_consume(const Options& options, const TopicConsumeOptions& wanted);
 // Deletes the records before an offset or time.
 [[nodiscard]] Status topic_empty(const Options& options, const TopicEmptyOptions& topic);
 [[nodiscard]] Status topic_delete(const Options& options, const TopicDeleteOptions& topics);
-[[nodiscard]] Status group_list(const Options& options);
-// Fails with Errc::not_found if the consumer group does not exist.
-[[nodiscard]] Status group_describe(const Options& options, const std::string& group);
-[[nodiscard]] Status group_lag(const Options& options, const std::string& group);
+[[nodiscard]] Status group_list(const Options& options, const GroupListOptions& list);
+// Fails with Errc::not_found if a consumer group does not exist.
+[[nodiscard]] Status group_describe(const Options& options, const NameSelection& selection,
+                                    GroupDetails details);
 [[nodiscard]] Status group_reset(const Options& options, const GroupResetOptions& reset);
-[[nodiscard]] Status group_delete(const Options& options, const std::vector<std::string>& groups);
-// Deletes the consumer groups' committed offsets for one topic.
-[[nodiscard]] Status group_delete_offsets(const Options& options, const std::vector<std::string>& groups,
-                                          const std::string& topic);
+// If `topic` is not empty, deletes only the consumer groups' committed offsets for that topic.
+[[nodiscard]] Status group_delete(const Options& options, const NameSelection& selection,
+                                  const std::string& topic);
+// These commands manage named contexts, and contact no cluster. context_use() accepts an empty name for none.
+[[nodiscard]] Status context_create(const Options& options, const std::string& name, bool replaces);
+[[nodiscard]] Status context_use(const Options& options, const std::string& name);
+[[nodiscard]] Status context_delete(const Options& options, const std::string& name);
+[[nodiscard]] Status context_list(const Options& options);
+[[nodiscard]] Status context_show(const Options& options);
 [[nodiscard]] Status transaction_list(const Options& options, const TransactionListOptions& wanted);
 // Fails with Errc::not_found if the transactional id does not exist.
 [[nodiscard]] Status transaction_describe(const Options& options, const std::string& id);

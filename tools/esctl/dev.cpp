@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "canary.h"
+#include "context_store.h"
 #include "json.h"
 #include "table.h"
 
@@ -178,6 +179,11 @@ Result<ExitCode> dev_up(const Options& options, const DevOptions& dev) {
   fmt::print("{} node{} started. All Raft groups accept writes ({} ms).\n\n{}\nBootstrap: {}\n",
              started.size(), started.size() == 1 ? "" : "s", elapsed, nodes_text(*cluster),
              bootstrap_of(*cluster));
+  const std::string named = environment_value("ESC_CONTEXT");
+  const auto context = load_context(named.empty() ? current_context().value_or("") : named);
+  if (context && context->bootstrap != bootstrap_of(*cluster))
+    fmt::print("Other commands use context {} ({}). To reach this cluster, pass --bootstrap.\n",
+               context->name, shown(context->bootstrap));
   return kExitOk;
 }
 

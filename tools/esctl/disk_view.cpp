@@ -99,13 +99,13 @@ struct GrowthOffsets {
   std::vector<TopicOffsets> at_age;
 };
 
-GrowthOffsets list_growth_offsets(const TopicMaps& leaders, Deadline deadline) {
+GrowthOffsets list_growth_offsets(Session& session, const TopicMaps& leaders) {
   GrowthOffsets offsets{.now = wall_ms(),
-                        .first = offsets_at(leaders, wire::kEarliestTimestamp, deadline),
-                        .end = offsets_at(leaders, wire::kLatestTimestamp, deadline),
+                        .first = offsets_at(session, leaders, wire::kEarliestTimestamp),
+                        .end = offsets_at(session, leaders, wire::kLatestTimestamp),
                         .at_age = {}};
   for (const std::int64_t age : GrowthEstimate::kAgesMs)
-    offsets.at_age.push_back(offsets_at(leaders, offsets.now - age, deadline));
+    offsets.at_age.push_back(offsets_at(session, leaders, offsets.now - age));
   return offsets;
 }
 
@@ -147,7 +147,8 @@ Result<std::vector<TopicDisk>> evaluate_topics(const std::map<std::string, std::
   if (!client) return std::unexpected(client.error());
   auto retentions = read_retentions(*client, filled);
   if (!retentions) return std::unexpected(retentions.error());
-  const GrowthOffsets offsets = list_growth_offsets(*leaders, deadline);
+  Session session({address}, deadline - Deadline::clock::now());
+  const GrowthOffsets offsets = list_growth_offsets(session, *leaders);
   std::vector<TopicDisk> topics;
   for (const auto& [name, bytes] : sizes) {
     TopicDisk& topic = topics.emplace_back(name, bytes, Growth{.bytes = static_cast<double>(bytes)});

@@ -1,7 +1,6 @@
 #include "drill.h"
 
 #include <fmt/format.h>
-#include <signal.h>
 
 #include <algorithm>
 #include <cmath>
@@ -12,6 +11,7 @@
 #include "dev.h"
 #include "drill_check.h"
 #include "drill_writer.h"
+#include "interruption.h"
 #include "json.h"
 #include "node_status.h"
 #include "table.h"
@@ -25,27 +25,6 @@ using std::chrono::milliseconds;
 
 constexpr auto kRecovery = std::chrono::seconds(30);  // longer than this is a failure, not a pause
 constexpr auto kLoadBeforeKill = milliseconds(300);
-
-// Ctrl-C ends a drill between two rounds: every node runs then, and the topic is deleted. A second one ends
-// it at once.
-class Interruption {
- public:
-  Interruption() {
-    struct sigaction action{};
-    action.sa_handler = [](int signal) { got_ = signal; };
-    action.sa_flags = static_cast<int>(SA_RESETHAND);
-    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(signal, &action, nullptr);
-  }
-  [[nodiscard]] static bool came() { return got_ != 0; }
-  // Raises the signal again with its default action, so that the parent process sees it.
-  static void pass_on() {
-    ::signal(got_, SIG_DFL);
-    ::raise(got_);
-  }
-
- private:
-  static inline volatile std::sig_atomic_t got_ = 0;
-};
 
 // Deleted at the end, whatever that is, unless somebody has to look at it.
 class DrillTopic {
@@ -212,7 +191,7 @@ std::string outcome_text(const Outcome& outcome) {
 
 Status run_rounds(const DrillOptions& drill, bool talk, Drill& run, Outcome& outcome) {
   for (std::uint32_t number = 0; number < drill.rounds; ++number) {
-    if (Interruption::came()) break;
+    if (interrupted()) break;  // all nodes run between two rounds
     const auto round = run.round(number);
     if (!round) return std::unexpected(round.error());
     outcome.rounds.push_back(*round);
@@ -263,9 +242,9 @@ Result<ExitCode> run_drill(const Options& options, const DrillOptions& drill) {
 }  // namespace
 
 Result<ExitCode> drill_failover(const Options& options, const DrillOptions& drill) {
-  const Interruption interruption;
+  defer_interruption();
   auto result = run_drill(options, drill);
-  if (Interruption::came()) Interruption::pass_on();
+  exit_if_interrupted();
   return result;
 }
 

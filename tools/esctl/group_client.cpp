@@ -2,10 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <thread>
 
 #include "esc/client/remedy.h"
-#include "outcome.h"
+#include "esc/wire/api/offset_commit.h"
 
 namespace esc::esctl {
 
@@ -14,31 +15,37 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using wire::ErrorCode;
 
-constexpr auto kCoordinatorPause = std::chrono::milliseconds(20);
+constexpr std::int16_t kCommitByName = 9;       // later versions identify topics by id
+constexpr std::size_t kOffsetsPerCommit = 500;  // a commit must fit into one Raft entry
 constexpr auto kElectionPause = std::chrono::milliseconds(50);
 
 }  // namespace
 
-Result<ErrorCode> ask_coordinator(const Bootstrap& bootstrap, std::string_view name, Deadline deadline,
-                                  const AskCoordinator& ask, client::KeyType type) {
+Result<ErrorCode> ask_coordinator(Session& session, std::string_view name, const AskCoordinator& ask,
+                                  client::KeyType type) {
   const std::string_view kind = type == client::KeyType::group ? "consumer group" : "transactional id";
-  Error last{Errc::timeout, fmt::format("{} {} has no coordinator. For details, run esctl cluster status",
-                                        kind, shown(name))};
-  client::BlockingCluster cluster = cluster_at(bootstrap);
-  do {
-    const auto coordinator = cluster.coordinator_of(name, deadline, type);
-    if (!coordinator) return std::unexpected(coordinator.error());
-    if (coordinator->error == ErrorCode::none) {
-      auto client = connect_to(coordinator->address, deadline);
-      auto code = client ? ask(*client) : std::unexpected(client.error());
-      if (code && !client::passes(*code)) return code;
-      if (!code) last = code.error();
-    } else if (!client::passes(coordinator->error)) {
-      return std::unexpected(group_error(fmt::format("{} {}", kind, name), coordinator->error));
-    }
-    std::this_thread::sleep_for(kCoordinatorPause);
-  } while (Clock::now() < deadline);
-  return std::unexpected(last);
+  const auto unavailable = [&](ErrorCode code) {
+    return fail(
+        Errc::timeout,
+        fmt::format(
+            "{} {} has no coordinator that can serve the request ({}). For details, run esctl cluster status",
+            kind, shown(name), wire::to_string(code)));
+  };
+  return session.retry([&]() -> Result<ErrorCode> {
+    const auto any = session.any();
+    if (!any) return std::unexpected(any.error());
+    const auto found = (*any)->call<wire::FindCoordinatorResponse>(client::ask_for_coordinator(name, type));
+    if (!found) return std::unexpected(found.error());
+    const client::Coordinator coordinator = client::coordinator_in(found->message);
+    if (client::passes(coordinator.error)) return unavailable(coordinator.error);
+    if (coordinator.error != ErrorCode::none)
+      return std::unexpected(server_error(fmt::format("{} {}", kind, name), coordinator.error, ""));
+    const auto connection = session.node(coordinator.address);
+    if (!connection) return std::unexpected(connection.error());
+    auto code = ask(**connection);
+    if (code && client::passes(*code)) return unavailable(*code);
+    return code;
+  });
 }
 
 Result<Reply<wire::MetadataResponse>> coordinating_nodes(const Bootstrap& bootstrap, std::string_view what,
@@ -57,10 +64,9 @@ Result<Reply<wire::MetadataResponse>> coordinating_nodes(const Bootstrap& bootst
   }
 }
 
-Result<Reply<wire::GroupLagResponse>> fetch_lag(const Bootstrap& bootstrap, std::string_view group,
-                                                Deadline deadline) {
+Result<Reply<wire::GroupLagResponse>> fetch_lag(Session& session, std::string_view group) {
   Reply<wire::GroupLagResponse> lag;
-  const auto code = ask_coordinator(bootstrap, group, deadline, [&](Client& client) -> Result<ErrorCode> {
+  const auto code = ask_coordinator(session, group, [&](Client& client) -> Result<ErrorCode> {
     wire::GroupLagRequest request;
     request.group_id = group;
     auto reply = client.call<wire::GroupLagResponse>(request);
@@ -68,20 +74,82 @@ Result<Reply<wire::GroupLagResponse>> fetch_lag(const Bootstrap& bootstrap, std:
     lag = std::move(*reply);
     return lag.message.error_code;
   });
-  if (!code) return std::unexpected(code.error());
-  if (*code != ErrorCode::none)
-    return std::unexpected(group_error(fmt::format("consumer group {}", group), *code));
+  if (Status status = group_status(fmt::format("consumer group {}", group), code); !status)
+    return std::unexpected(status.error());
   return lag;
 }
 
-Error group_error(std::string what, ErrorCode code) {
+LagTotals total_of(wire::Array<wire::GroupLagResponse::Partition> partitions) {
+  LagTotals totals;
+  for (const auto& lag : partitions) {
+    totals.unknown = totals.unknown || lag.lag_events < 0 || lag.lag_ms < 0;
+    totals.records += std::max<std::int64_t>(lag.lag_events, 0);
+    totals.milliseconds = std::max(totals.milliseconds, lag.lag_ms);
+  }
+  return totals;
+}
+
+std::string lag_seconds_text(std::int64_t milliseconds) {
+  return milliseconds < 0 ? "?" : fmt::format("{:.1f}", static_cast<double>(milliseconds) / 1000);
+}
+
+Result<ErrorCode> commit_offsets(Session& session, const Committer& committer,
+                                 const PartitionOffsets& offsets, ErrorCode ignored) {
+  for (auto next = offsets.begin(); next != offsets.end(); session.renew()) {
+    ByTopic<wire::OffsetCommitRequest::Partition> part;
+    for (std::size_t i = 0; i < kOffsetsPerCommit && next != offsets.end(); ++i, ++next)
+      part[next->first.topic].push_back(
+          {.partition_index = next->first.index, .committed_offset = next->second});
+    std::vector<wire::OffsetCommitRequest::Topic> topics;
+    for (const auto& [name, partitions] : part) topics.push_back({.name = name, .partitions = partitions});
+    const wire::OffsetCommitRequest request{.group_id = committer.group,
+                                            .generation_id_or_member_epoch = committer.member_epoch,
+                                            .member_id = committer.member_id,
+                                            .topics = topics};
+    auto code = ask_coordinator(session, committer.group, [&](Client& client) -> Result<ErrorCode> {
+      const auto reply = client.call<wire::OffsetCommitResponse>(request, kCommitByName);
+      if (!reply) return std::unexpected(reply.error());
+      return first_partition_error(reply->message, ignored);
+    });
+    if (code != ErrorCode::none) return code;
+  }
+  return ErrorCode::none;
+}
+
+Status for_each_group(Session& session, const std::vector<std::string>& groups,
+                      const NameSelection& selection,
+                      const std::function<Status(const std::string&)>& action) {
+  Status status;
+  std::size_t missing = 0;
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    session.renew();
+    const Status done = action(groups[i]);
+    if (done) continue;
+    if (selection.regex && done.error().code == Errc::not_found) {
+      ++missing;
+      if (missing < groups.size()) continue;
+    }
+    add_failure(status, done.error());
+    if (is_transient(done.error()) && i + 1 < groups.size()) {
+      add_failure(status,
+                  {done.error().code, "skipped " + counted(groups.size() - i - 1, "more consumer group")});
+      break;
+    }
+  }
+  return status;
+}
+
+Status group_status(std::string what, const Result<ErrorCode>& code) {
+  if (!code) return std::unexpected(code.error());
+  if (*code == ErrorCode::none) return {};
   std::string_view fix;
-  if (code == ErrorCode::group_id_not_found) fix = "to see all consumer groups, run esctl group list";
-  if (code == ErrorCode::non_empty_group || code == ErrorCode::unknown_member_id)
+  if (*code == ErrorCode::group_id_not_found)
+    fix = what.contains('*') ? kRegexHint : "to see all consumer groups, run esctl group list";
+  if (*code == ErrorCode::non_empty_group)
     fix = "the consumer group has active members. Stop them, or wait until their sessions expire";
-  Error error = server_error(std::move(what), code, fix);
-  if (code == ErrorCode::group_id_not_found) error.code = Errc::not_found;
-  return error;
+  Error error = server_error(std::move(what), *code, fix);
+  if (*code == ErrorCode::group_id_not_found) error.code = Errc::not_found;
+  return std::unexpected(std::move(error));
 }
 
 }  // namespace esc::esctl

@@ -64,9 +64,9 @@ Result<ErrorCode> ask_consumer(Client& client, wire::String name, DescribedGroup
 
 }  // namespace
 
-Result<DescribedGroup> describe_group(const Bootstrap& bootstrap, std::string_view name, Deadline deadline) {
+Result<DescribedGroup> describe_group(Session& session, std::string_view name) {
   DescribedGroup group;
-  const auto code = ask_coordinator(bootstrap, name, deadline, [&](Client& client) -> Result<ErrorCode> {
+  const auto code = ask_coordinator(session, name, [&](Client& client) -> Result<ErrorCode> {
     group = {};
     group.coordinator = client.address();
     if (client.offers(wire::ApiKey::consumer_group_describe)) {
@@ -76,9 +76,8 @@ Result<DescribedGroup> describe_group(const Bootstrap& bootstrap, std::string_vi
     }
     return ask_classic(client, name, group);
   });
-  if (!code) return std::unexpected(code.error());
-  if (*code != ErrorCode::none)
-    return std::unexpected(group_error(fmt::format("consumer group {}", name), *code));
+  if (Status status = group_status(fmt::format("consumer group {}", name), code); !status)
+    return std::unexpected(status.error());
   return group;
 }
 

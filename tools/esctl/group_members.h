@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster_client.h"
 #include "esc/client/assignment.h"
+#include "session.h"
 
 namespace esc::esctl {
 
@@ -31,7 +31,6 @@ struct DescribedGroup {
   std::vector<DescribedMember> members;
 };
 
-[[nodiscard]] Result<DescribedGroup> describe_group(const Bootstrap& bootstrap, std::string_view group,
-                                                    Deadline deadline);
+[[nodiscard]] Result<DescribedGroup> describe_group(Session& session, std::string_view group);
 
 }  // namespace esc::esctl

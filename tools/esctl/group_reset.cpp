@@ -1,13 +1,13 @@
-// group reset: where an empty group goes on.
+// `esctl group reset` changes the committed offsets of an inactive consumer group.
 #include <fmt/format.h>
 
-#include <map>
+#include <algorithm>
 
 #include "commands.h"
-#include "esc/wire/api/offset_commit.h"
+#include "esc/client/small_file.h"
 #include "group_client.h"
 #include "json.h"
-#include "outcome.h"
+#include "offsets_file.h"
 #include "places.h"
 #include "table.h"
 
@@ -17,89 +17,127 @@ namespace {
 
 using wire::ErrorCode;
 
-// Later versions of OffsetCommit have ids instead.
-constexpr std::int16_t kNamesTopics = 9;
+constexpr std::size_t kOffsetsFileMebibytesMax = 64;
 
-Status commit_targets(const Options& options, const GroupResetOptions& reset,
-                      const std::vector<FoundPlace>& targets, Deadline deadline, ErrorCode expected) {
-  std::vector<wire::OffsetCommitRequest::Partition> partitions;
-  for (const FoundPlace& target : targets)
-    partitions.push_back({.partition_index = target.partition, .committed_offset = target.offset});
-  const wire::OffsetCommitRequest::Topic topic{.name = reset.topic, .partitions = partitions};
-  wire::OffsetCommitRequest request;
-  request.group_id = reset.group;
-  request.topics = {&topic, 1};
-  const auto code =
-      ask_coordinator(options.addresses(), reset.group, deadline, [&](Client& client) -> Result<ErrorCode> {
-        const auto reply = client.call<wire::OffsetCommitResponse>(request, kNamesTopics);
-        if (!reply) return std::unexpected(reply.error());
-        for (const auto& answered : reply->message.topics) {
-          for (const auto& partition : answered.partitions) {
-            if (partition.error_code != ErrorCode::none) return partition.error_code;
-          }
-        }
-        return ErrorCode::none;
-      });
-  if (!code) return std::unexpected(code.error());
-  if (*code == expected) return {};
-  return std::unexpected(
-      group_error(fmt::format("cannot reset the offsets of consumer group {}", reset.group), *code));
+Result<PartitionOffsets> targets_from_file(Session& session, const GroupResetOptions& reset) {
+  const auto text =
+      client::read_small_file(reset.file == "-" ? "/dev/stdin" : reset.file, kOffsetsFileMebibytesMax);
+  if (!text) return std::unexpected(text.error());
+  const auto wanted = parse_offsets_file(*text, reset.group);
+  if (!wanted) return fail(wanted.error().code, shown(reset.file) + ": " + wanted.error().message);
+  session.renew();
+  const auto leaders = session.leaders(topics_in(partitions_in(*wanted)));
+  if (!leaders) return std::unexpected(leaders.error());
+  for (const auto& [partition, offset] : *wanted) {
+    if (Status status = check_partition(*leaders, partition); !status) return std::unexpected(status.error());
+  }
+  auto targets = clamp_offsets(session, *wanted);
+  if (!targets) return targets;
+  for (const auto& [partition, offset] : *targets) {
+    if (offset != wanted->at(partition))
+      fmt::print(stderr, "esctl: offset {} of {} is out of range, so the new offset is {}\n",
+                 wanted->at(partition), partition.text(), offset);
+  }
+  return targets;
 }
 
-// The server authorizes a commit before it looks for the partition, so a commit for partition -1 tests the
-// ACLs.
-Status check_commit(const Options& options, const GroupResetOptions& reset, Deadline deadline) {
-  FoundPlace nowhere{};
-  nowhere.partition = -1;
-  return commit_targets(options, reset, {nowhere}, deadline, ErrorCode::unknown_topic_or_partition);
+// Omits partitions without a committed offset, unless --partition names them.
+Result<PartitionOffsets> shifted_targets(Session& session, const GroupResetOptions& reset,
+                                         const PartitionSet& partitions, const PartitionOffsets& committed) {
+  const auto uncommitted = [&](const TopicPartition& partition) {
+    return fail(Errc::not_found,
+                fmt::format("consumer group {} has no committed offset to shift in {}. Set one with --to",
+                            shown(reset.group), partition.text()));
+  };
+  PartitionOffsets targets;
+  for (const TopicPartition& partition : partitions) {
+    if (const auto found = committed.find(partition); found != committed.end()) {
+      targets[partition] = found->second + std::min(*reset.shift, INT64_MAX - found->second);
+    } else if (!reset.partitions.empty()) {
+      return uncommitted(partition);
+    }
+  }
+  if (targets.empty()) return uncommitted(*partitions.begin());
+  return clamp_offsets(session, std::move(targets));
+}
+
+Result<PartitionOffsets> find_targets(Session& session, const GroupResetOptions& reset,
+                                      const PartitionOffsets& committed) {
+  if (!reset.file.empty()) return targets_from_file(session, reset);
+  const auto topics = reset.all_topics ? topics_in(partitions_in(committed)) : reset.topics;
+  if (topics.empty())
+    return fail(Errc::not_found,
+                fmt::format("consumer group {} has no committed offsets. Name its topics with --topic",
+                            shown(reset.group)));
+  const auto partitions = select_partitions(session, topics, reset.partitions);
+  if (!partitions) return std::unexpected(partitions.error());
+  return reset.shift ? shifted_targets(session, reset, *partitions, committed)
+                     : find_places(session, *partitions, reset.to);
+}
+
+// Tests the ACLs of all topics first, so that a denial leaves all offsets unchanged. The server authorizes a
+// commit before it looks for the partition, so a commit for partition -1 is such a test.
+Result<ErrorCode> commit_targets(Session& session, const GroupResetOptions& reset,
+                                 const PartitionOffsets& targets) {
+  PartitionOffsets probes;
+  for (const auto& [partition, offset] : targets) probes[{partition.topic, -1}] = -1;
+  auto code = commit_offsets(session, {.group = reset.group}, probes, ErrorCode::unknown_topic_or_partition);
+  if (code == ErrorCode::none && reset.execute)
+    code = commit_offsets(session, {.group = reset.group}, targets);
+  if (code == ErrorCode::unknown_member_id) return ErrorCode::non_empty_group;  // a member has just joined
+  return code;
+}
+
+void print_reset(const Options& options, const GroupResetOptions& reset, const PartitionOffsets& committed,
+                 const PartitionOffsets& targets) {
+  using enum Table::Align;
+  const auto before = [&](const TopicPartition& partition) {
+    return committed.contains(partition) ? committed.at(partition) : -1;
+  };
+  if (reset.exports) {
+    for (const auto& [partition, offset] : targets)
+      fmt::print("{},{},{}\n", partition.topic, partition.index, offset);
+  } else if (options.output == Output::json) {
+    Json list = Json::array();
+    for (const auto& [partition, offset] : targets) {
+      Json item = Json::object();
+      item.set("topic", partition.topic).set("partition", partition.index);
+      list.push(item.set("from", json_or_null(before(partition))).set("to", offset));
+    }
+    Json json = Json::object();
+    json.set("group", reset.group).set("topic", reset.topics.size() == 1 ? Json(reset.topics[0]) : Json());
+    fmt::print("{}\n", json.set("executed", reset.execute).set("partitions", std::move(list)).text());
+  } else {
+    Table table({{"TOPIC"}, {"PARTITION", right}, {"FROM", right}, {"TO", right}});
+    for (const auto& [partition, offset] : targets)
+      table.add({partition.topic, std::to_string(partition.index),
+                 before(partition) < 0 ? "-" : std::to_string(before(partition)), std::to_string(offset)});
+    fmt::print("{}{}\n", table.text(),
+               reset.execute ? "Done." : "Nothing was changed. Add --execute to reset the offsets.");
+  }
 }
 
 }  // namespace
 
 Status group_reset(const Options& options, const GroupResetOptions& reset) {
-  const Deadline deadline = options.deadline();
-  const auto lag = fetch_lag(options.addresses(), reset.group, deadline);
-  if (!lag && lag.error().code != Errc::not_found) return std::unexpected(lag.error());
-  if (!lag && !reset.create) return std::unexpected(lag.error());
-  std::map<std::int32_t, std::int64_t> before;
+  Session session = options.session();
+  const auto lag = fetch_lag(session, reset.group);
+  if (!lag && (lag.error().code != Errc::not_found || !reset.create)) return std::unexpected(lag.error());
+  PartitionOffsets committed;
   if (lag) {
     for (const auto& each : lag->message.partitions) {
-      if (each.topic == reset.topic && each.committed_offset >= 0)
-        before[each.partition_index] = each.committed_offset;
+      if (each.committed_offset >= 0)
+        committed[{std::string(each.topic), each.partition_index}] = each.committed_offset;
     }
   }
-  const auto targets = find_places(options.addresses(), {reset.topic, reset.partitions, reset.to}, deadline);
+  const auto targets = find_targets(session, reset, committed);
   if (!targets) return std::unexpected(targets.error());
-  if (lag && lag->message.group_state != "Empty" && lag->message.group_state != "Dead")
-    return std::unexpected(
-        group_error(fmt::format("cannot reset the offsets of consumer group {}", reset.group),
-                    ErrorCode::non_empty_group));
-  if (Status status = reset.execute ? commit_targets(options, reset, *targets, deadline, ErrorCode::none)
-                                    : check_commit(options, reset, deadline);
-      !status)
-    return status;
-  Json list = Json::array();
-  Table table({{"TOPIC"},
-               {"PARTITION", Table::Align::right},
-               {"FROM", Table::Align::right},
-               {"TO", Table::Align::right}});
-  for (const FoundPlace& target : *targets) {
-    const auto old = before.find(target.partition);
-    table.add({reset.topic, std::to_string(target.partition),
-               old == before.end() ? "-" : std::to_string(old->second), std::to_string(target.offset)});
-    Json json = Json::object();
-    json.set("partition", target.partition).set("from", old == before.end() ? Json() : Json(old->second));
-    list.push(json.set("to", target.offset));
-  }
-  if (options.output == Output::json) {
-    Json json = Json::object();
-    json.set("group", reset.group).set("topic", reset.topic).set("executed", reset.execute);
-    fmt::print("{}\n", json.set("partitions", std::move(list)).text());
-  } else {
-    fmt::print("{}{}\n", table.text(),
-               reset.execute ? "Done." : "Nothing was changed. Add --execute to reset the offsets.");
-  }
-  return {};
+  const bool is_active = lag && lag->message.group_state != "Empty" && lag->message.group_state != "Dead";
+  Status status =
+      group_status("cannot reset the offsets of consumer group " + reset.group,
+                   is_active ? ErrorCode::non_empty_group : commit_targets(session, reset, *targets));
+  if (status) print_reset(options, reset, committed, *targets);
+  return status;
 }
 
 }  // namespace esc::esctl

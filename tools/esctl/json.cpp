@@ -25,9 +25,9 @@ void Json::write(std::string& out, std::size_t indent) const {
   out.push_back(kind_ == Kind::array ? ']' : '}');
 }
 
-std::string Json::text() const {
+std::string Json::text(std::size_t indent) const {
   std::string out;
-  write(out, 0);
+  write(out, indent);
   return out;
 }
 

@@ -38,8 +38,8 @@ class Json {
     return push(std::move(item));
   }
 
-  // Formats the value with two-space indentation and no trailing newline.
-  [[nodiscard]] std::string text() const;
+  // Formats the value with two-space indentation and no trailing newline. `indent` is its nesting depth.
+  [[nodiscard]] std::string text(std::size_t indent = 0) const;
 
  private:
   enum class Kind : std::uint8_t { scalar, array, object };

@@ -6,6 +6,7 @@
 
 #include "esc/base/result.h"
 #include "esc/base/text.h"
+#include "esc/client/remedy.h"
 #include "esc/wire/error_code.h"
 
 namespace esc::esctl {
@@ -48,10 +49,15 @@ enum ExitCode : int {
   return kExitFailure;
 }
 
+// Returns "1 topic" or "2 topics".
+[[nodiscard]] inline std::string counted(std::size_t count, const std::string& noun) {
+  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+}
+
 // Converts a Kafka error to a command failure. `what` is escaped here, so it may contain raw names. `detail`
 // is the server's error message, if any.
 [[nodiscard]] inline Error server_error(std::string what, wire::ErrorCode code, std::string_view detail) {
-  Errc errc = Errc::invalid_argument;
+  Errc errc = client::passes(code) ? Errc::not_leader : Errc::invalid_argument;
   if (code == wire::ErrorCode::unknown_topic_or_partition || code == wire::ErrorCode::resource_not_found)
     errc = Errc::not_found;
   if (code == wire::ErrorCode::request_timed_out) errc = Errc::timeout;
@@ -61,6 +67,20 @@ enum ExitCode : int {
   what.append(": ").append(wire::to_string(code));
   if (!detail.empty()) what.append(": ").append(detail);
   return Error{errc, std::move(what)};
+}
+
+// Returns true if a retry may succeed. server_error() reports Kafka's retriable errors as Errc::not_leader.
+[[nodiscard]] inline bool is_transient(const Error& error) {
+  return error.code == Errc::not_leader || error.code == Errc::timeout || error.code == Errc::closed;
+}
+
+// Works like server_error() for a partition that the metadata lists. Its leader may still be creating it, so
+// UNKNOWN_TOPIC_OR_PARTITION is transient. If the topic was deleted, the next metadata request fails.
+[[nodiscard]] inline Error leader_error(std::string what, wire::ErrorCode code,
+                                        std::string_view detail = "") {
+  Error error = server_error(std::move(what), code, detail);
+  if (code == wire::ErrorCode::unknown_topic_or_partition) error.code = Errc::not_leader;
+  return error;
 }
 
 // Adds `error` to `status`, for commands that continue after one of several operations fails.

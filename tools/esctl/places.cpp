@@ -2,44 +2,70 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <utility>
 
 #include "esc/base/point.h"
 #include "esc/base/wall_clock.h"
 #include "esc/wire/api/list_offsets.h"
-#include "offsets_client.h"
 
 namespace esc::esctl {
 
 std::string check_place(const std::string& text) {
-  return Point::parse(text, 0) ? "" : fmt::format("'{}' is not {}", text, Point::kForms);
+  return Point::parse(text, 0) ? "" : fmt::format("'{}' is not {}", shown(text), Point::kForms);
 }
 
-Result<std::vector<FoundPlace>> find_places(const Bootstrap& bootstrap, const RequestedPosition& wanted,
-                                            Deadline deadline) {
-  const auto leaders = find_leaders(bootstrap, wanted.topic, deadline);
+Status check_partition(const TopicMaps& leaders, const TopicPartition& partition) {
+  const std::size_t count = leaders.at(partition.topic).leaders.size();
+  if (std::cmp_less(partition.index, count)) return {};
+  return fail(Errc::not_found, fmt::format("no such partition: {}. Topic {} has {}, numbered from 0",
+                                           partition.index, partition.topic, counted(count, "partition")));
+}
+
+Result<PartitionSet> select_partitions(Session& session, const std::vector<std::string>& topics,
+                                       const std::vector<std::int32_t>& indexes) {
+  const auto leaders = session.leaders(topics);
   if (!leaders) return std::unexpected(leaders.error());
-  const auto point = Point::parse(wanted.at, wall_ms());
-  if (!point) return fail(Errc::invalid_argument, check_place(wanted.at));
-  const TopicMaps topic = {{wanted.topic, *leaders}};
-  const std::int64_t from = point->kind == Point::Kind::time ? point->value : wire::kEarliestTimestamp;
-  const auto firsts = offsets_at(topic, from, deadline).at(wanted.topic);
-  const auto ends = offsets_at(topic, wire::kLatestTimestamp, deadline).at(wanted.topic);
-  std::vector<FoundPlace> places;
-  for (std::size_t i = 0; i < leaders->leaders.size(); ++i) {
-    const auto partition = static_cast<std::int32_t>(i);
-    if (!wanted.partitions.empty() &&
-        std::ranges::find(wanted.partitions, partition) == wanted.partitions.end())
-      continue;
-    if (!firsts[i]) return std::unexpected(firsts[i].error());
-    if (!ends[i]) return std::unexpected(ends[i].error());
-    places.push_back({partition, point->within(firsts[i]->offset, ends[i]->offset), ends[i]->offset});
+  PartitionSet partitions;
+  for (const auto& [topic, map] : *leaders) {
+    for (const std::int32_t index : indexes) {
+      if (Status status = check_partition(*leaders, {topic, index}); !status)
+        return std::unexpected(status.error());
+      partitions.insert({topic, index});
+    }
+    if (!indexes.empty()) continue;
+    for (std::int32_t i = 0; std::cmp_less(i, map.leaders.size()); ++i) partitions.insert({topic, i});
   }
-  if (places.empty() || (!wanted.partitions.empty() && places.size() != wanted.partitions.size())) {
-    return fail(Errc::not_found, fmt::format("no such partition: topic {} has {} partitions, numbered from 0",
-                                             wanted.topic, leaders->leaders.size()));
-  }
-  return places;
+  return partitions;
+}
+
+Result<PartitionOffsets> find_places(Session& session, const PartitionSet& partitions,
+                                     const std::string& position, Isolation isolation) {
+  using Kind = Point::Kind;
+  const auto point = Point::parse(position, wall_ms());
+  if (!point) return fail(Errc::invalid_argument, check_place(position));
+  if (point->kind == Kind::start) return list_offsets(session, partitions, wire::kEarliestTimestamp);
+  if (point->kind != Kind::end && point->kind != Kind::last) isolation = Isolation::read_uncommitted;
+  // The ends come first, so that a record which arrives between the two requests is not skipped.
+  auto offsets = list_offsets(session, partitions, wire::kLatestTimestamp, isolation);
+  if (!offsets || point->kind == Kind::end) return offsets;
+  // Negative timestamps have special meanings.
+  const auto firsts = list_offsets(
+      session, partitions,
+      point->kind == Kind::time ? std::max<std::int64_t>(point->value, 0) : wire::kEarliestTimestamp);
+  if (!firsts) return std::unexpected(firsts.error());
+  for (auto& [partition, found] : *offsets) found = point->within(firsts->at(partition), found);
+  return offsets;
+}
+
+Result<PartitionOffsets> clamp_offsets(Session& session, PartitionOffsets offsets) {
+  const PartitionSet partitions = partitions_in(offsets);
+  const auto firsts = list_offsets(session, partitions, wire::kEarliestTimestamp);
+  if (!firsts) return std::unexpected(firsts.error());
+  const auto ends = list_offsets(session, partitions, wire::kLatestTimestamp);
+  if (!ends) return std::unexpected(ends.error());
+  for (auto& [partition, offset] : offsets)
+    offset = Point{Point::Kind::offset, offset}.within(firsts->at(partition), ends->at(partition));
+  return offsets;
 }
 
 }  // namespace esc::esctl

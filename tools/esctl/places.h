@@ -6,26 +6,26 @@
 #include <string>
 #include <vector>
 
-#include "client.h"
+#include "offsets_client.h"
 
 namespace esc::esctl {
 
 // Returns the syntax error, or an empty string if `text` is a valid position.
 [[nodiscard]] std::string check_place(const std::string& text);
 
-struct RequestedPosition {
-  std::string topic;
-  std::vector<std::int32_t> partitions;  // empty for all partitions
-  std::string at;                        // validated by check_place()
-};
-struct FoundPlace {
-  std::int32_t partition = 0;
-  std::int64_t offset = -1;  // within the partition's offset range
-  std::int64_t end = -1;     // the partition's end offset
-};
-// Fails with Errc::not_found if the topic or a partition does not exist.
-[[nodiscard]] Result<std::vector<FoundPlace>> find_places(const Bootstrap& bootstrap,
-                                                          const RequestedPosition& requested,
-                                                          Deadline deadline);
+// Fails with Errc::not_found if the partition does not exist. `leaders` must include its topic.
+[[nodiscard]] Status check_partition(const TopicMaps& leaders, const TopicPartition& partition);
+// Returns the partitions `indexes` of each topic, or all partitions if `indexes` is empty. Fails with
+// Errc::not_found if a topic or partition does not exist.
+[[nodiscard]] Result<PartitionSet> select_partitions(Session& session, const std::vector<std::string>& topics,
+                                                     const std::vector<std::int32_t>& indexes);
+
+// Returns an offset within the range of each partition. With read_committed, "end" and "last:COUNT" refer to
+// the last stable offset.
+[[nodiscard]] Result<PartitionOffsets> find_places(Session& session, const PartitionSet& partitions,
+                                                   const std::string& position,
+                                                   Isolation isolation = Isolation::read_uncommitted);
+// Replaces each offset that is out of range with the partition's earliest or latest offset.
+[[nodiscard]] Result<PartitionOffsets> clamp_offsets(Session& session, PartitionOffsets offsets);
 
 }  // namespace esc::esctl

@@ -21,6 +21,8 @@ namespace {
 
 using Config = wire::CreateTopicsRequest::Config;
 
+constexpr std::size_t kTopicsPerDeletion = 200;
+
 // The command line has been checked: every text is KEY=VALUE.
 std::vector<Config> parse_configs(const std::vector<std::string>& texts) {
   std::vector<Config> configs;
@@ -120,6 +122,17 @@ Status fill_from(const Options& options, TopicCreateOptions& topic) {
   return {};
 }
 
+Result<Reply<wire::DeleteTopicsResponse>> request_deletion(const Options& options,
+                                                           const std::vector<std::string>& names) {
+  auto client = connect_controller(options.addresses(), options.deadline());
+  if (!client) return std::unexpected(client.error());
+  std::vector<wire::DeleteTopicsRequest::Topic> by_topic;
+  for (const std::string& name : names) by_topic.push_back({.name = name, .topic_id = {}});
+  const std::vector<wire::String> by_name(names.begin(), names.end());
+  return client->call<wire::DeleteTopicsResponse>(wire::DeleteTopicsRequest{
+      .topics = by_topic, .topic_names = by_name, .timeout_ms = options.timeout_ms()});
+}
+
 }  // namespace
 
 Status topic_create(const Options& options, const TopicCreateOptions& asked) {
@@ -183,33 +196,36 @@ Status topic_alter(const Options& options, const TopicAlterOptions& topic) {
 }
 
 Status topic_delete(const Options& options, const TopicDeleteOptions& topics) {
-  auto client = connect_controller(options.addresses(), options.deadline());
-  if (!client) return std::unexpected(client.error());
-  std::vector<wire::DeleteTopicsRequest::Topic> by_topic;
-  std::vector<wire::String> by_name;
-  for (const std::string& name : topics.names) {
-    by_topic.push_back({.name = name, .topic_id = {}});
-    by_name.push_back(name);
+  auto names = select_names(topics.selection, "topic", [&] { return options.session().topic_names(); });
+  if (!names && names.error().code == Errc::not_found && topics.if_exists) names = std::vector<std::string>();
+  if (!names) return std::unexpected(names.error());
+  if (topics.selection.is_dry_run()) {
+    print_matches(*names, counted(names->size(), "topic"), options.output == Output::json);
+    return {};
   }
-  const wire::DeleteTopicsRequest request{
-      .topics = by_topic, .topic_names = by_name, .timeout_ms = options.timeout_ms()};
-  const auto reply = client->call<wire::DeleteTopicsResponse>(request);
-  if (!reply) return std::unexpected(reply.error());
   Json deleted = Json::array();
-  std::string text;
+  std::string text = names->empty() ? "No topic matches.\n" : "";
   Status status;
-  for (const auto& answer : reply->message.responses) {
-    const std::string name(answer.name.value_or("?"));
-    const bool missing = answer.error_code == wire::ErrorCode::unknown_topic_or_partition;
-    if (missing && topics.if_exists) {
-      text += fmt::format("Topic {} does not exist.\n", name);
-    } else if (answer.error_code != wire::ErrorCode::none) {
-      add_failure(status, server_error(fmt::format("cannot delete topic {}", name), answer.error_code,
-                                       answer.error_message.value_or(
-                                           missing ? "to see all topics, run esctl topic list" : "")));
-    } else {
-      deleted.push(name);
-      text += fmt::format("Topic {} deleted.\n", name);
+  for (const auto& part : in_parts(*names, kTopicsPerDeletion)) {
+    const auto reply = request_deletion(options, part);
+    if (!reply) {
+      add_failure(status, reply.error());
+      break;
+    }
+    for (const auto& result : reply->message.responses) {
+      const std::string name(result.name.value_or("?"));
+      const bool missing = result.error_code == wire::ErrorCode::unknown_topic_or_partition;
+      if (missing && topics.if_exists) {
+        text += fmt::format("Topic {} does not exist.\n", shown(name));
+      } else if (result.error_code != wire::ErrorCode::none) {
+        const auto detail =
+            result.error_message.value_or(missing ? "to see all topics, run esctl topic list" : "");
+        add_failure(status, server_error("cannot delete topic " + name, result.error_code,
+                                         name.contains('*') ? kRegexHint : detail));
+      } else {
+        deleted.push(name);
+        text += fmt::format("Topic {} deleted.\n", name);
+      }
     }
   }
   if (options.output == Output::json && (status || !text.empty()))

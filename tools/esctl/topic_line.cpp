@@ -1,4 +1,4 @@
-// The command line of `esctl topic produce` and `esctl topic delete-records`.
+// The command line of `esctl topic`, except for the commands in record_line.cpp.
 #include <CLI/CLI.hpp>
 #include <memory>
 
@@ -7,32 +7,77 @@
 
 namespace esc::esctl {
 
-void add_topic_send(CLI::App& parent, const Options& options, Command& chosen) {
-  auto* app = parent.add_subcommand("produce", "Produce one record and print its partition and offset.");
-  app->alias("send");
-  auto event = std::make_shared<TopicSendOptions>();
-  app->add_option("NAME", event->name, "Topic name")->required();
-  app->add_option("-k,--key", event->key, "Record key");
-  app->add_option("-v,--value", event->value, "Record value (default: read from standard input)");
-  app->add_flag("--tombstone", event->tombstone,
-                "Produce a tombstone (null value), so that compaction deletes the key")
-      ->excludes("--value");
-  app->add_option("--header", event->headers, "Record header; may be repeated")
-      ->type_name("NAME=VALUE")
+namespace {
+
+void add_topic_create(CLI::App& parent, const Options& options, Command& chosen) {
+  auto* app = parent.add_subcommand("create", "Create a topic.");
+  auto topic = std::make_shared<TopicCreateOptions>();
+  app->add_option("NAME", topic->name, "Topic name: up to 249 letters, digits, '.', '_' and '-'")->required();
+  app->add_option("-p,--partitions", topic->partitions,
+                  "Number of partitions (default: the server's setting)")
+      ->check(CLI::Range(1, 1'000'000));
+  app->add_option("-r,--replication-factor", topic->replication_factor,
+                  "Number of replicas of each partition (default: the server's setting)")
+      ->check(CLI::Range(1, 127));
+  app->add_option("-c,--config", topic->configs, "Topic setting; may be repeated")
+      ->type_name("KEY=VALUE")
+      ->check(check_config)
       ->allow_extra_args(false);
-  app->add_option("--partition", event->partition, "Target partition (default: chosen by the key)")
-      ->check(CLI::Range(0, 1'000'000));
-  app->add_flag("--base64", event->base64, "Decode the key, the value and header values from base64");
+  app->add_option("--like", topic->like, "Use the partition count and settings of this topic as defaults")
+      ->type_name("NAME");
+  app->add_flag("--validate-only", topic->validate_only, "Validate the request without creating the topic");
+  app->add_flag("--if-not-exists", topic->if_not_exists, "Succeed if the topic already exists");
+  app->footer(
+      "\nEXAMPLES\n  esctl topic create orders --partitions 8\n"
+      "  esctl topic create audit --config retention.ms=30d --config max.message.bytes=64KiB\n"
+      "  esctl topic create orders-test --like orders");
+  app->callback([&options, &chosen, topic] {
+    for (std::string& config : topic->configs) config = server_setting(config);
+    chosen = [&options, topic] { return plain(topic_create(options, *topic)); };
+  });
+}
+
+void add_topic_alter(CLI::App& parent, const Options& options, Command& chosen) {
+  auto* app = parent.add_subcommand("alter", "Change the settings of a topic, or add partitions.");
+  auto topic = std::make_shared<TopicAlterOptions>();
+  app->add_option("NAME", topic->name, "Topic name")->required();
+  app->add_option("-p,--partitions", topic->partitions,
+                  "Increase the partition count to this number. Keys may then map to other partitions")
+      ->check(CLI::Range(1, 1'000'000));
+  app->add_option("-s,-c,--set,--config", topic->set, "Topic setting to change; may be repeated")
+      ->type_name("KEY=VALUE")
+      ->check(check_config)
+      ->allow_extra_args(false);
+  app->add_option("-d,--default", topic->removed, "Topic setting to reset to its default; may be repeated")
+      ->type_name("KEY")
+      ->allow_extra_args(false);
+  app->add_flag("--validate-only", topic->validate_only, "Validate the request without changing the topic");
+  app->footer(
+      "\nEXAMPLES\n  esctl topic alter orders --set retention.ms=1h --default max.message.bytes\n"
+      "  esctl topic alter orders --partitions 16");
+  app->callback([&options, &chosen, topic] {
+    for (std::string& config : topic->set) config = server_setting(config);
+    chosen = [&options, topic] { return plain(topic_alter(options, *topic)); };
+  });
+}
+
+void add_topic_lead(CLI::App& parent, const Options& options, Command& chosen) {
+  auto* app =
+      parent.add_subcommand("set-leader", "Set the preferred leader of a topic's partitions, and elect it.");
+  app->alias("lead");
+  auto lead = std::make_shared<TopicLeadOptions>();
+  app->add_option("NAME", lead->topic, "Topic name")->required();
+  app->add_option("--node", lead->node, "Id of the new leader")->required()->check(CLI::Range(1, 2147483647));
+  take_partitions(*app, lead->partitions);
   app->footer(
       "\n"
-      "When the command succeeds, the record is on stable storage on a majority of the nodes.\n"
-      "The exit code is 3 if the topic does not exist.\n\n"
+      "All partitions of a Raft group have the same leader, so other partitions may move too.\n"
+      "The exit code is 3 if the topic, partition or node does not exist, and 5 if the node cannot become\n"
+      "the leader yet.\n\n"
       "EXAMPLES\n"
-      "  esctl topic produce orders --key 7 --value '{\"paid\": true}' --header source=shell\n"
-      "  esctl topic produce photos --key cat < cat.jpg");
-  app->callback([&options, &chosen, event] {
-    chosen = [&options, event] { return plain(topic_send(options, *event)); };
-  });
+      "  esctl topic set-leader orders --node 2");
+  app->callback(
+      [&options, &chosen, lead] { chosen = [&options, lead] { return plain(topic_lead(options, *lead)); }; });
 }
 
 void add_topic_empty(CLI::App& parent, const Options& options, Command& chosen) {
@@ -56,6 +101,47 @@ void add_topic_empty(CLI::App& parent, const Options& options, Command& chosen) 
   app->callback([&options, &chosen, topic] {
     chosen = [&options, topic] { return plain(topic_empty(options, *topic)); };
   });
+}
+
+void add_topic_delete(CLI::App& parent, const Options& options, Command& chosen) {
+  auto* app = parent.add_subcommand("delete", "Delete topics with all their records.");
+  auto topics = std::make_shared<TopicDeleteOptions>();
+  take_names_to_delete(*app, "NAME", "Topics to delete", topics->selection);
+  app->add_flag("--if-exists", topics->if_exists, "Succeed if a topic does not exist");
+  app->footer(
+      "\nDeletion cannot be undone. The exit code is 3 if a topic does not exist.\n\n"
+      "EXAMPLES\n"
+      "  esctl topic delete orders payments\n"
+      "  esctl topic delete --regex 'test-.*' --execute");
+  app->callback([&options, &chosen, topics] {
+    chosen = [&options, topics] { return plain(topic_delete(options, *topics)); };
+  });
+}
+
+}  // namespace
+
+void add_topic(CLI::App& root, const Options& options, Command& chosen) {
+  auto* app = root.add_subcommand("topic", "Manage topics and their records.");
+  app->require_subcommand(1);
+  add_topic_create(*app, options, chosen);
+  auto* list = app->add_subcommand("list", "List topics with their partition count, id and size.");
+  auto internal = std::make_shared<bool>(false);
+  list->add_flag("--internal", *internal, "Include internal topics, whose names begin with __");
+  list->callback([&options, &chosen, internal] {
+    chosen = [&options, internal] { return plain(topic_list(options, *internal)); };
+  });
+  auto* describe = app->add_subcommand(
+      "describe", "Show a topic's settings, and the leader, replicas and offsets of each partition.");
+  auto topics = std::make_shared<NameSelection>();
+  take_names(*describe, "NAME", "Topics to describe", *topics);
+  describe->callback([&options, &chosen, topics] {
+    chosen = [&options, topics] { return plain(topic_describe(options, *topics)); };
+  });
+  add_topic_alter(*app, options, chosen);
+  add_topic_lead(*app, options, chosen);
+  add_record_commands(*app, options, chosen);
+  add_topic_empty(*app, options, chosen);
+  add_topic_delete(*app, options, chosen);
 }
 
 }  // namespace esc::esctl

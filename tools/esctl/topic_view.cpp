@@ -8,6 +8,7 @@
 
 #include "cluster_client.h"
 #include "commands.h"
+#include "descriptions.h"
 #include "esc/base/moment.h"
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/describe_log_dirs.h"
@@ -22,23 +23,11 @@ namespace esc::esctl {
 
 namespace {
 
-using Metadata = Reply<wire::MetadataResponse>;
 using Topic = wire::MetadataResponse::Topic;
 using Offsets = std::vector<std::int64_t>;  // by position in the metadata; -1 = unknown
 
 constexpr std::int8_t kTopicResource = 2;
-
-// Null `name` asks for every topic.
-Result<Metadata> fetch_metadata(Client& client, const std::string* name) {
-  wire::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  wire::MetadataRequest::Topic wanted;
-  if (name != nullptr) {
-    wanted.name = *name;
-    request.topics = std::span(&wanted, 1);
-  }
-  return client.call<wire::MetadataResponse>(request);
-}
+constexpr std::size_t kTopicsPerDescription = 200;
 
 std::string uuid_text(const wire::Uuid& id) {
   std::string text;
@@ -60,14 +49,12 @@ Json node_array(wire::Array<std::int32_t> nodes) {
 }
 
 // Only leaders know offsets. Those of a partition whose leader gives no answer stay unknown.
-Offsets fetch_offsets(const wire::MetadataResponse& metadata, const Topic& topic, std::int64_t timestamp,
-                      Deadline deadline) {
-  const std::string name(topic.name.value_or(""));
-  const auto told = offsets_at({{name, client::map_of(metadata, topic)}}, timestamp, deadline).at(name);
+Offsets offsets_of_topic(const TopicOffsets& all, const Topic& topic) {
+  const auto& listed = all.at(std::string(topic.name.value_or("")));
   Offsets offsets;
   for (const auto& partition : topic.partitions) {
     const auto index = static_cast<std::size_t>(partition.partition_index);
-    offsets.push_back(index < told.size() && told[index] ? told[index]->offset : -1);
+    offsets.push_back(index < listed.size() && listed[index] ? listed[index]->offset : -1);
   }
   return offsets;
 }
@@ -109,12 +96,13 @@ Json size_json(std::int64_t bytes) {
   return bytes < 0 ? Json() : Json(bytes);
 }
 
-Result<Reply<wire::DescribeConfigsResponse>> fetch_configs(Client& client, const std::string& name) {
-  const wire::DescribeConfigsRequest::Resource resource{
-      .resource_type = kTopicResource, .resource_name = name, .configuration_keys = std::nullopt};
-  wire::DescribeConfigsRequest request;
-  request.resources = {&resource, 1};
-  return client.call<wire::DescribeConfigsResponse>(request);
+Result<Reply<wire::DescribeConfigsResponse>> fetch_configs(Session& session, const TopicMaps& topics) {
+  std::vector<wire::DescribeConfigsRequest::Resource> resources;
+  for (const auto& [name, map] : topics)
+    resources.push_back({.resource_type = kTopicResource, .resource_name = name});
+  const auto client = session.any();
+  if (!client) return std::unexpected(client.error());
+  return (*client)->call<wire::DescribeConfigsResponse>(wire::DescribeConfigsRequest{.resources = resources});
 }
 
 struct Description {
@@ -174,7 +162,7 @@ std::string describe_text(const Description& description) {
                     {"OFFLINE", left, true},
                     {"EARLIEST", right},
                     {"LATEST", right},
-                    {"RECORDS", right, true},
+                    {"OFFSETS", right, true},
                     {"SIZE", right}});
   for (std::size_t i = 0; i < description.topic.partitions.size(); ++i) {
     const auto& partition = description.topic.partitions[i];
@@ -198,12 +186,48 @@ std::string describe_text(const Description& description) {
   return text;
 }
 
+// Describes some topics with a fixed number of requests. The errors of single topics go to `failures`.
+Status describe_topics(Session& session, const std::vector<std::string>& names, const Sizes& sizes,
+                       Descriptions& out, Status& failures) {
+  const auto metadata = session.metadata(names);
+  if (!metadata) return std::unexpected(metadata.error());
+  if (metadata->message.topics.size() != names.size())
+    return fail(Errc::corruption, "the response does not include the topic");
+  const TopicMaps leaders = leaders_in(metadata->message);
+  const auto configs = fetch_configs(session, leaders);
+  if (!configs) return std::unexpected(configs.error());
+  const TopicOffsets firsts = offsets_at(session, leaders, wire::kEarliestTimestamp);
+  const TopicOffsets ends = offsets_at(session, leaders, wire::kLatestTimestamp);
+  for (const Topic& topic : metadata->message.topics) {
+    const std::string_view name = topic.name.value_or("");
+    if (topic.error_code != wire::ErrorCode::none) {
+      add_failure(failures,
+                  server_error(fmt::format("cannot describe topic {}", name), topic.error_code,
+                               name.contains('*') ? kRegexHint : "to see all topics, run esctl topic list"));
+      continue;
+    }
+    const Offsets earliest = offsets_of_topic(firsts, topic);
+    const Offsets latest = offsets_of_topic(ends, topic);
+    Description description{
+        .topic = topic, .earliest = earliest, .latest = latest, .configs = {}, .sizes = sizes};
+    for (const auto& result : configs->message.results) {
+      if (result.resource_name == name) description.configs = result.configs;
+    }
+    if (out.is_json()) {
+      out.add_json(describe_json(description));
+    } else {
+      out.add_text(describe_text(description));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Status topic_list(const Options& options, bool internal) {
   auto client = connect_any(options.addresses(), options.deadline());
   if (!client) return std::unexpected(client.error());
-  const auto metadata = fetch_metadata(*client, nullptr);
+  const auto metadata = client->call<wire::MetadataResponse>(wire::MetadataRequest{});
   if (!metadata) return std::unexpected(metadata.error());
   std::vector<Topic> topics(metadata->message.topics.begin(), metadata->message.topics.end());
   if (!internal)
@@ -233,33 +257,24 @@ Status topic_list(const Options& options, bool internal) {
   return {};
 }
 
-Status topic_describe(const Options& options, const std::string& name) {
-  auto client = connect_any(options.addresses(), options.deadline());
+Status topic_describe(const Options& options, const NameSelection& selection) {
+  Session session = options.session();
+  const auto names = select_names(selection, "topic", [&] { return session.topic_names(); });
+  if (!names) return std::unexpected(names.error());
+  const auto client = session.any();
   if (!client) return std::unexpected(client.error());
-  const auto metadata = fetch_metadata(*client, &name);
-  if (!metadata) return std::unexpected(metadata.error());
-  if (metadata->message.topics.size() != 1)
-    return fail(Errc::corruption, "the response does not include the topic");
-  const Topic& topic = metadata->message.topics.front();
-  if (topic.error_code != wire::ErrorCode::none) {
-    return std::unexpected(server_error(fmt::format("cannot describe topic {}", name), topic.error_code,
-                                        "to see all topics, run esctl topic list"));
+  const Sizes sizes = fetch_sizes(**client);
+  Descriptions out(options, selection);
+  Status status;
+  for (const auto& part : in_parts(*names, kTopicsPerDescription)) {
+    if (const Status described = describe_topics(session, part, sizes, out, status); !described) {
+      add_failure(status, described.error());
+      break;
+    }
+    session.renew();
   }
-  const Deadline deadline = options.deadline();
-  const Offsets earliest = fetch_offsets(metadata->message, topic, wire::kEarliestTimestamp, deadline);
-  const Offsets latest = fetch_offsets(metadata->message, topic, wire::kLatestTimestamp, deadline);
-  const auto configs = fetch_configs(*client, name);
-  if (!configs) return std::unexpected(configs.error());
-  const Sizes sizes = fetch_sizes(*client);
-  Description description{
-      .topic = topic, .earliest = earliest, .latest = latest, .configs = {}, .sizes = sizes};
-  if (!configs->message.results.empty()) description.configs = configs->message.results.front().configs;
-  if (options.output == Output::json) {
-    fmt::print("{}\n", describe_json(description).text());
-  } else {
-    fmt::print("{}", describe_text(description));
-  }
-  return {};
+  out.finish();
+  return status;
 }
 
 }  // namespace esc::esctl

@@ -153,7 +153,8 @@ void print_transactions(const Options& options, const std::vector<Coordinated>& 
 
 Result<ErrorCode> at_coordinator(const Options& options, const std::string& id, Deadline deadline,
                                  const AskCoordinator& ask) {
-  return ask_coordinator(options.addresses(), id, deadline, ask, client::KeyType::transactional_id);
+  Session session(options.addresses(), deadline - Deadline::clock::now());
+  return ask_coordinator(session, id, ask, client::KeyType::transactional_id);
 }
 
 Result<Coordinated> find_transaction(const Options& options, const std::string& id, Deadline deadline) {

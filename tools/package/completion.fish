@@ -1,3 +1,3 @@
 for program in escd esctl esc-bench
-    complete -c $program -a '(bash -c \'. @completions@/esctl; _escd_offered "$@"\' bash (commandline -opc))'
+    complete -c $program -a '(bash -c \'eval "$(esctl completion bash)"; _escd_offered "$@"\' bash (commandline -opc))'
 end

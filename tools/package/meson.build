@@ -20,11 +20,9 @@ install_data('completion.bash', rename: 'esctl', install_dir: completions)
 foreach program : ['escd', 'esc-bench']
   install_symlink(program, pointing_to: 'esctl', install_dir: completions)
 endforeach
-places += {'completions': get_option('prefix') / completions}
-configure_file(input: 'completion.zsh', output: '_escd', configuration: places,
-               install_dir: get_option('datadir') / 'zsh' / 'vendor-completions')
+install_data('completion.zsh', rename: '_escd', install_dir: get_option('datadir') / 'zsh' / 'vendor-completions')
 fish_completions = get_option('datadir') / 'fish' / 'vendor_completions.d'
-configure_file(input: 'completion.fish', output: 'escd.fish', configuration: places, install_dir: fish_completions)
+install_data('completion.fish', rename: 'escd.fish', install_dir: fish_completions)
 foreach program : ['esctl', 'esc-bench']
   install_symlink(program + '.fish', pointing_to: 'escd.fish', install_dir: fish_completions)
 endforeach

@@ -48,16 +48,22 @@ struct Access {
   bool checks_host = true;  // enables host name verification
   std::optional<SaslCredentials> login{};
   std::vector<std::string> notes{};  // warnings about unused or probably wrong settings
+  std::string bootstrap{};           // HOST:PORT[,...] from bootstrap.servers, with BootstrapServers::use
 };
 
+// Selects whether the caller uses a file's bootstrap.servers. If it does not, the setting causes a warning.
+enum class BootstrapServers : bool { ignore, use };
+
 // Parses the content of a properties file. An error names the key and its accepted values.
-[[nodiscard]] Result<Access> parse_access(std::string_view saved);
+[[nodiscard]] Result<Access> parse_access(std::string_view saved,
+                                          BootstrapServers servers = BootstrapServers::ignore);
 
 struct AccessFile {
   Access access;
   bool is_exposed = false;  // the file contains a password and is readable by other users
 };
-[[nodiscard]] Result<AccessFile> read_access(const std::string& path);
+[[nodiscard]] Result<AccessFile> read_access(const std::string& path,
+                                             BootstrapServers servers = BootstrapServers::ignore);
 // Returns the warnings to print about the file, one line each.
 [[nodiscard]] std::vector<std::string> warnings_of(const AccessFile& file, const std::string& path);
 
@@ -65,6 +71,7 @@ struct AccessFile {
 // connection is open.
 [[nodiscard]] Access& program_access();
 // Loads the file into program_access() and returns its warnings. An empty path means that there is no file.
-[[nodiscard]] Result<std::vector<std::string>> use_command_config(const std::string& path);
+[[nodiscard]] Result<std::vector<std::string>> use_command_config(
+    const std::string& path, BootstrapServers servers = BootstrapServers::ignore);
 
 }  // namespace esc::client

@@ -1,5 +1,4 @@
-// A blocking Kafka client for command-line tools. It sends one request at a time on one connection, and all
-// calls share one deadline.
+// A blocking Kafka client for command-line tools. It has one connection, and all calls share one deadline.
 //
 // A failed exchange closes the connection, because a message may be partly transferred. All later calls then
 // fail too.
@@ -27,6 +26,7 @@ struct ClientProgram {
   std::string (*explain)(const ClientError&);  // formats the message of an Error
   std::uint32_t message_bytes_max = kMessageBytesMax;
   const Access* access = nullptr;  // must outlive the clients; null disables TLS and SASL
+  std::size_t request_bytes_max = kMiB;
 };
 
 class BlockingClient {
@@ -49,12 +49,24 @@ class BlockingClient {
   template <class Response, class Request>
   [[nodiscard]] Result<Reply<Response>> call_at(const Request& request, std::int16_t version) {
     static_assert(Request::kApi == Response::kApi);
-    if (Status status = reauthenticate_if_due(); !status) return std::unexpected(std::move(status.error()));
-    const ByteSpan buffer(request_.get(), kRequestBytesMax);
-    const auto body = exchange(Request::kApi, request_tracker_.ask(buffer, request, version));
+    if (Status status = send_at(request, version); !status) return std::unexpected(std::move(status.error()));
+    return receive<Response>();
+  }
+  // send() and receive() are the two halves of call(). They let a caller wait for several connections at
+  // once, or pipeline requests. Responses must be received in the order of their requests.
+  template <class Request>
+  [[nodiscard]] Status send(const Request& request, std::int16_t newest = INT16_MAX) {
+    const auto version = pick_version(versions_.message, Request::kApi, newest);
+    if (!version) return failure(Request::kApi, ClientError::Kind::no_version, Errc::unsupported);
+    return send_at(request, *version);
+  }
+  template <class Response>
+  [[nodiscard]] Result<Reply<Response>> receive() {
+    const std::int16_t version = request_tracker_.oldest_version();
+    const auto body = transfer(Response::kApi, Until::response);
     if (!body) return std::unexpected(body.error());
     Reply<Response> reply(*body, version);
-    if (!reply) return unreadable(Request::kApi, reply.error);
+    if (!reply) return unreadable(Response::kApi, reply.error);
     return reply;
   }
   // Returns whether both sides support a common version of the API. Always returns true for escd's own APIs,
@@ -75,7 +87,7 @@ class BlockingClient {
   [[nodiscard]] Status reauthenticate_if_due();
 
  private:
-  static constexpr std::size_t kRequestBytesMax = kMiB;
+  enum class Until : std::uint8_t { sent, response };
 
   BlockingClient(std::unique_ptr<Socket> socket, const std::string& address, const ClientProgram& speaker,
                  Deadline deadline)
@@ -88,7 +100,22 @@ class BlockingClient {
   [[nodiscard]] Status present_token(TokenSource& tokens, std::string_view message);
   // Sends one SaslAuthenticate request and returns the server's SASL message.
   [[nodiscard]] Result<std::string> present(std::string_view token);
-  [[nodiscard]] Result<ByteView> exchange(wire::ApiKey api, ByteView request);
+  template <class Request>
+  [[nodiscard]] Status send_at(const Request& request, std::int16_t version) {
+    if (request_tracker_.idle()) {
+      if (Status status = reauthenticate_if_due(); !status) return status;
+    }
+    ByteView encoded;
+    do {
+      encoded = request_tracker_.ask({request_.get(), request_bytes_}, request, version);
+    } while (encoded.empty() && grow_request_buffer());
+    return send_encoded(Request::kApi, encoded);
+  }
+  // Returns false if the buffer has reached ClientProgram::request_bytes_max.
+  [[nodiscard]] bool grow_request_buffer();
+  [[nodiscard]] Status send_encoded(wire::ApiKey api, ByteView request);
+  // Writes and reads the socket. With Until::response, returns the body of the next response.
+  [[nodiscard]] Result<ByteView> transfer(wire::ApiKey api, Until until);
   [[nodiscard]] std::unexpected<Error> explain_close(wire::ApiKey api, const Socket& socket,
                                                      ClientError::Kind kind, int error) const;
   [[nodiscard]] bool requires_authentication() const;
@@ -107,8 +134,9 @@ class BlockingClient {
   bool may_need_authentication_ = false;
   RequestTracker request_tracker_;
   Reply<wire::ApiVersionsResponse> versions_;
+  std::size_t request_bytes_ = kMiB;
   // The buffer for the current request. It is left uninitialized, because most requests use little of it.
-  std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(kRequestBytesMax);
+  std::unique_ptr<std::byte[]> request_ = std::make_unique_for_overwrite<std::byte[]>(request_bytes_);
 };
 
 }  // namespace esc::client

@@ -34,8 +34,8 @@ class BlockingCluster {
   // Connects to the controller. If the cluster has no controller, the function connects to any node. That
   // node will reject requests that only the controller can serve.
   [[nodiscard]] Result<BlockingClient> controller(Deadline deadline);
-  [[nodiscard]] Result<Coordinator> coordinator_of(std::string_view name, Deadline deadline,
-                                                   KeyType type = KeyType::group);
+  // Returns the nodes that are tried in addition to the bootstrap servers.
+  [[nodiscard]] Contacts& contacts() { return contacts_; }
   // Selects whether find_topic() queries one node or merges the metadata of all nodes. The results can
   // differ, because a node reports only leaders that it can reach.
   enum class View : std::uint8_t { of_one, of_all };

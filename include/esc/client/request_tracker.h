@@ -36,6 +36,12 @@ class RequestTracker {
   // Completes the oldest request and returns the body of its response. Fails with Errc::out_of_order if the
   // correlation id differs or no request is in flight. After an error, the caller must close the connection.
   [[nodiscard]] wire::Decoded<ByteView> take(ByteView message);
+  // Returns true if no request is in flight.
+  [[nodiscard]] bool idle() const { return pending_.empty(); }
+  // Returns the API version of the oldest request in flight, or 0 if there is none.
+  [[nodiscard]] std::int16_t oldest_version() const {
+    return idle() ? std::int16_t{0} : pending_.front().version;
+  }
 
  private:
   struct PendingRequest {

@@ -149,6 +149,10 @@ def _child(case, context, pipe):
     for ignored in (signal.SIGHUP, signal.SIGINT):  # under nohup, and in the background; programs would ignore them, too
         signal.signal(ignored, signal.SIG_DFL)
     os.setpgid(0, 0)
+    # The user's own connection settings must not direct esctl to another cluster.
+    for name in ("ESC_BOOTSTRAP", "ESC_COMMAND_CONFIG", "ESC_CONTEXT"):
+        os.environ.pop(name, None)
+    os.environ["ESC_CONFIG_DIR"] = str(context.dir.resolve() / "esctl-contexts")
     verdict, reason = _PASS, ""
     try:
         case.function(context)

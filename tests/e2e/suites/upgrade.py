@@ -422,7 +422,7 @@ def an_operator_is_told_what_an_upgrade_needs(context: Context) -> None:
     # One that the new ones have never heard.
     restart(1, new)
     restart(2, new)
-    ask("upgrade", code=OK, words=f"Feature level: 1,highest supported: {LEVEL},Not ready")
+    ask("upgrade", code=OK, words=f"Feature level: 1,highest supported: {LEVEL},Not ready,new release on node 3 (feature level 1)")
     ask("upgrade", "--finalize", code=FAILED, words="node 3 (feature level 1),esctl node remove")
     cluster[3].stop()
     ask("upgrade", "--finalize", code=FAILED, words="node 3 (feature level 1)")

@@ -1,4 +1,4 @@
-// Reads a properties file, a key store or a token.
+// Reads a whole file of limited size, such as a properties file, a key store or a token.
 #pragma once
 
 #include <string>

@@ -1,0 +1,66 @@
+// The command line of `esctl node`.
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "command_line.h"
+
+namespace esc::esctl {
+
+namespace {
+
+void add_node_add(CLI::App& parent, const Options& options, Command& chosen) {
+  auto* app = parent.add_subcommand("add", "Add a node and wait until it is a voter in all Raft groups.");
+  auto node = std::make_shared<NodeAddOptions>();
+  app->add_option("--id", node->id, "node.id of the new node, from 1: the Raft log uses 0 for no node")
+      ->required()
+      ->check(CLI::Range(1, 2147483647));
+  app->add_option("--peer", node->peer, "Address that the other nodes connect to")
+      ->required()
+      ->type_name("HOST:PORT")
+      ->check(check_one_address);
+  app->add_option("--kafka", node->kafka, "Address that Kafka clients connect to")
+      ->required()
+      ->type_name("HOST:PORT")
+      ->check(check_one_address);
+  app->add_option("--rack", node->rack, "Rack that is advertised to clients");
+  app->add_flag("--no-wait", node->no_wait, "Return as soon as the node is registered");
+  app->footer(
+      "\n"
+      "Start the new node before or after this command. It needs the cluster's id and secret, all nodes\n"
+      "(including itself) in cluster.nodes, and cluster.join = true so that it never bootstraps a new "
+      "cluster.\n"
+      "The exit code is 5 if --timeout expires first. The node then continues to join in the background.\n\n"
+      "EXAMPLES\n"
+      "  esctl --timeout 120 node add --id 4 --peer 10.0.0.4:9192 --kafka 10.0.0.4:9092");
+  app->callback(
+      [&options, &chosen, node] { chosen = [&options, node] { return plain(node_add(options, *node)); }; });
+}
+
+}  // namespace
+
+void add_node(CLI::App& root, const Options& options, Command& chosen) {
+  auto* app = root.add_subcommand("node", "List, add and decommission nodes.");
+  app->require_subcommand(1);
+  auto* list =
+      app->add_subcommand("list", "List nodes with their addresses, state and Raft group membership.");
+  list->callback([&options, &chosen] { chosen = [&options] { return plain(node_list(options)); }; });
+  add_node_add(*app, options, chosen);
+  auto* remove =
+      app->add_subcommand("remove", "Decommission a node and wait until it has left all Raft groups.");
+  auto id = std::make_shared<std::int32_t>(0);
+  auto no_wait = std::make_shared<bool>(false);
+  remove->add_option("--id", *id, "Id of the node")->required()->check(CLI::Range(1, 2147483647));
+  remove->add_flag("--no-wait", *no_wait, "Return as soon as the removal has started");
+  remove->footer(
+      "\n"
+      "The node may be up or down, but a majority of the remaining nodes must be up. A leader transfers its\n"
+      "leadership first. Stop the node's process afterward. The exit code is 3 if the node does not exist,\n"
+      "and 5 if --timeout expires first. The removal then continues in the background.\n\n"
+      "EXAMPLES\n"
+      "  esctl node remove --id 3");
+  remove->callback([&options, &chosen, id, no_wait] {
+    chosen = [&options, id, no_wait] { return plain(node_remove(options, *id, *no_wait)); };
+  });
+}
+
+}  // namespace esc::esctl
