@@ -46,7 +46,7 @@ test('a record row shows its offset, size, headers, fields and outcome', () => {
   const record = { value: { text: json, size: json.length }, headers: [{ name: 'trace', value: null }] }
   shows(row(record), '>3<', '>6,140<', '>2 KiB<', '>1<', 'trace', 'href="#/topics/orders/3/6140"', 'Filter by total = 12')
   shows(row(record, ['status']), 'data-field="status">PAID<')
-  shows(row({ value: { base64: 'gqJpZAekcGFpZMM=', size: 11 } }), 'MessagePack', 'json-key">&quot;id&quot;<', 'json-number">7<', 'json-literal">true<')
+  shows(row({ value: { base64: 'gqJpZAekcGFpZMM=', size: 11, decoded: { format: 'msgpack', text: '{"id": 7, "paid": true}' } } }), 'MessagePack', 'json-key">&quot;id&quot;<', 'json-number">7<', 'json-literal">true<')
   shows(row({}), 'no value', 'a tombstone')
   shows(row({ transaction: 'aborted' }), '>aborted<', 'consumers skip it')
   shows(row({ transaction: 'unknown' }, ['status']), '>undecided<', 'href="#/topics/orders/transactions"')

@@ -5,6 +5,7 @@ import type { KafkaRecord } from '../src/records/api'
 import { produceBody, draftOf, EMPTY_DRAFT, produceCommand } from '../src/records/draft'
 import { addCondition, condition, field, highlight, isJson, tokenize } from '../src/records/json'
 import { cursorBefore, cursorAfter } from '../src/records/cursor'
+import { mergeReports, reportText } from '../src/records/report'
 
 const JSON_TEXT = '{"id": 12345678901234567890, "order id": 7, "customer": {"name": "M\\u00fcller"}, "items": [{"sku": "A-1"}, {"sku": "B"}], "none": []}'
 
@@ -39,9 +40,15 @@ test('a clicked value becomes a filter expression', () => {
   const conditions = tokenize(JSON_TEXT).flatMap((token) => (token.path ? [condition(token)] : []))
   deepEqual(conditions, ['id = 12345678901234567890', '"order id" = 7', 'customer.name = "Müller"', 'items.sku = "A-1"', 'items.sku = "B"'])
   const [odd] = tokenize('{"text": "say \\"no\\"\\n\\\\"}').filter(({ path }) => path)
-  equal(odd && condition(odd), 'text = "say \\"no\\"\n\\\\"')
+  equal(odd && condition(odd), 'text = "say \\"no\\"\\n\\\\"')
   equal(addCondition('a = 1 or b = 2', 'c = 3'), '(a = 1 or b = 2) and c = 3')
   equal(addCondition('', 'c = 3'), 'c = 3')
+})
+
+test('a continued search reports only the fields that all its parts lack', () => {
+  const report = mergeReports({ missing_fields: ['a', 'b'], undecoded: 1 }, { missing_fields: ['b'], undecoded: 2 })
+  equal(reportText(report), 'No scanned record has the field b. 3 records could not be decoded.')
+  equal(reportText({}), '')
 })
 
 test('a cursor moves to include dropped records', () => {

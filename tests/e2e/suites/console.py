@@ -214,9 +214,9 @@ def bytes_are_shown_as_what_they_are(context: Context) -> None:
     cluster.create_topic("binary", 1)
     events = {b"\x82\xa2id\x07\xa4paid\xc3": 'MessagePack{"id": 7, "paid": true}',
               b"\xa1\x62id\x07": 'CBOR{"id": 7}',
-              b"\x0a\x07ORDER-1\x10\x96\x01": 'Protobuf{"1": "ORDER-1", "2": 150}',
+              b"\x0a\x07ORDER-1\x10\x96\x01": 'Protobuf, partial{"1": "ORDER-1", "2": 150}',
               gzip.compress(b'{"id": 7}'): 'gzip{"id": 7}',
-              b"\0\0\0\0\x2a\x02\x0aMeier\x80": "Avro with schema 42Meier",
+              b"\0\0\0\0\x2a\x02\x0aMeier\x80": "Avro with schema 42, partialMeier",
               b"\xff\xfe": "0xfffe"}
     cluster.produce("binary", 0, list(events))
     with browser() as running, page(running, address) as opened:
@@ -226,6 +226,13 @@ def bytes_are_shown_as_what_they_are(context: Context) -> None:
         shown.last.click()
         eventually(lambda: "ff fe" in opened.get_by_label("Value").inner_text(), what="byte by byte")
         picture(context, opened, "binary")
+        shown.filter(has_text="Meier").click()
+        opened.get_by_text("need the Avro schema").wait_for()
+        shown.first.click()
+        opened.get_by_title("Filter by id = 7").click()
+        opened.get_by_text("3 records found").wait_for()
+        opened.get_by_label("Filter", exact=True).fill("di = 7")
+        opened.get_by_text("No scanned record has the field di.").wait_for()
 
 
 @test(timeout=240)

@@ -24,7 +24,7 @@ interface Props {
 }
 
 function fieldsOf(records: KafkaRecord[]): string[] {
-  const texts = records.slice(0, SAMPLED_RECORDS).flatMap(({ value }) => (value?.text !== undefined && isJson(value.text, true) ? [value.text] : []))
+  const texts = records.slice(0, SAMPLED_RECORDS).flatMap(({ value }) => value?.decoded?.text ?? value?.text ?? []).filter((text) => isJson(text, true))
   const paths = texts.flatMap((text) => tokenize(text).flatMap(({ path }) => path || []))
   return [...new Set(paths)].filter((path) => !path.includes(',')).slice(0, FIELDS_MAX)
 }

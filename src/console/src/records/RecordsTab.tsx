@@ -17,6 +17,7 @@ import { RecordFilters } from './RecordFilters'
 import { RecordHeader, RecordRow } from './RecordRow'
 import './records.css'
 import { RecordTools } from './RecordTools'
+import { reportText } from './report'
 import { ScrollAnchor } from './ScrollAnchor'
 import { useReading, useRecordList } from './useRecordList'
 import { useRecordView, type RecordView } from './useRecordView'
@@ -33,6 +34,7 @@ function StatusBar({ view, state, paused, setPaused, reading }: ListProps & { st
   const { records, error, progress, skipped, waiting } = state
   const held = selection.from === '' && (paused || reading)
   const pause = `Live updates are paused${paused ? '' : ' while you read'}.${waiting > 0 ? ' New records are available.' : ''}`
+  const report = reportText(state.report ?? {})
   const missing = linked && records.length > 0 && !records.some((record) => recordId(record) === linked)
   return (
     <>
@@ -47,6 +49,7 @@ function StatusBar({ view, state, paused, setPaused, reading }: ListProps & { st
         <RecordTools view={view} records={records} />
       </div>
       {!stale && <ErrorNotice error={error} />}
+      {report && <Notice tone="warn">{report}</Notice>}
       {missing && <Notice>Record {linked} no longer exists. The list starts at the next record.</Notice>}
       {skipped > 0 && <Notice>Skipped {plural(skipped, 'record')} because too many arrived at once.</Notice>}
     </>

@@ -3,14 +3,15 @@ import { Binary } from 'lucide-react'
 import { useMemo, useRef, useState } from 'react'
 
 import { dump } from '../bytes/known'
+import { UNKNOWN_KIND } from '../bytes/shape'
 import { bytes as size } from '../lib/format'
 import { Button } from '../ui/Button'
 import { CopyButton } from '../ui/Command'
-import { Badge } from '../ui/Status'
+import { Badge, Notice } from '../ui/Status'
 import type { Bytes } from './api'
 import { condition, highlight, tokenize, type Token } from './json'
 import { bytesOf, isTruncated, visible } from './record'
-import { BINARY, useDecoded } from './useDecoded'
+import { useDecoded } from './useDecoded'
 
 const LINE_CHARACTERS = 240 // more than a table cell can show
 const COLORED_TOKENS = 20_000 // an element for each further token would make the page slow
@@ -37,12 +38,12 @@ function Json({ tokens, onFilter }: { tokens: Token[]; onFilter?: OnFilter | und
 
 // Shows the start of the data on one line. Null looks different from the text "null".
 export function InlineValue({ bytes, absent = 'no value', limit = LINE_CHARACTERS }: { bytes: Bytes | null; absent?: string; limit?: number }) {
-  const { kind, text, json } = useDecoded(bytes)
+  const { kind, text, note, json } = useDecoded(bytes)
   if (bytes === null) return <em className="muted">{absent}</em>
   const start = text.slice(0, limit)
   return (
     <>
-      {kind && kind !== BINARY && <Badge>{kind}</Badge>}
+      {kind && kind !== UNKNOWN_KIND && <Badge>{note ? `${kind}, partial` : kind}</Badge>}
       {json ? <Json tokens={highlight(start)} /> : visible(start)}
     </>
   )
@@ -50,7 +51,7 @@ export function InlineValue({ bytes, absent = 'no value', limit = LINE_CHARACTER
 
 // Shows a record's value, decoded or as a hex dump. A click on a JSON value calls `onFilter`.
 export function ValueViewer({ bytes, onFilter }: { bytes: Bytes; onFilter: OnFilter }) {
-  const { kind, text, json } = useDecoded(bytes)
+  const { kind, text, note, json } = useDecoded(bytes)
   const [hex, setHex] = useState(false)
   const content = useRef<HTMLPreElement>(null)
   const tokens = useMemo(() => json && tokenize(text), [json, text])
@@ -62,15 +63,16 @@ export function ValueViewer({ bytes, onFilter }: { bytes: Bytes; onFilter: OnFil
           {kind || (json ? 'JSON' : 'text')}, {size(bytes.size)}
           {isTruncated(bytes) && ' (truncated)'}
         </small>
-        {kind !== BINARY && bytes.size > 0 && (
+        {kind !== UNKNOWN_KIND && bytes.size > 0 && (
           <Button variant="ghost" icon={Binary} aria-pressed={hex} onClick={() => setHex(!hex)}>
             Hex dump
           </Button>
         )}
         <CopyButton label="Copy" source={content} />
       </div>
+      {note && !hex && <Notice>{note}</Notice>}
       <pre ref={content} className="padded" tabIndex={0} role="group" aria-label="Value">
-        {hex || kind === BINARY ? dump(bytesOf(bytes)) : tokens ? <Json tokens={tokens} onFilter={kind === '' ? onFilter : undefined} /> : visible(text)}
+        {hex || kind === UNKNOWN_KIND ? dump(bytesOf(bytes)) : tokens ? <Json tokens={tokens} onFilter={onFilter} /> : visible(text)}
       </pre>
     </div>
   )

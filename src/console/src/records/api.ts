@@ -1,9 +1,7 @@
+import type { Payload } from '../bytes/shape'
+
 // A key, value or header value, as text or as base64. `size` is the length before truncation.
-export interface Bytes {
-  text?: string
-  base64?: string
-  size: number
-}
+export type Bytes = Payload
 
 export interface KafkaRecord {
   partition: number
@@ -33,7 +31,14 @@ export interface SearchProgress {
   left_ms: number | null
 }
 
-export interface SearchEnd {
+export interface SearchReport {
+  missing_fields?: string[]
+  partly_decoded?: number
+  undecoded?: number
+  hints?: string[]
+}
+
+export interface SearchEnd extends SearchReport {
   reason: string
   behind: string | null // the cursor that continues the search, or null if it is complete
   searched: number

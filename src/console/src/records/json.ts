@@ -1,12 +1,16 @@
 // A JSON tokenizer for display. Unlike JSON.parse, it keeps all digits of a number and accepts truncated text.
+import { filterFor, pathOf } from '../bytes/filter'
+
+export { addCondition } from '../bytes/filter'
+
 export interface Token {
   text: string
   type?: 'key' | 'string' | 'number' | 'literal' // absent for punctuation and white space
   path?: string // set for scalar values, as in "customer.name"; array indexes are omitted
+  last?: boolean // a scalar is the last token only if the text is truncated
 }
 
 const TOKENS = /"(?:\\.|[^"\\])*"?|[{}[\],:]|[^\s{}[\],:"]+/g
-const RESERVED = /^(and|or|not|contains|null|true|false)$/i
 
 function nameOf(token: string): string {
   try {
@@ -14,16 +18,6 @@ function nameOf(token: string): string {
   } catch {
     return token.slice(1)
   }
-}
-
-// Filter expressions escape only quotation marks and backslashes.
-function quoted(text: string): string {
-  return `"${text.replace(/["\\]/g, '\\$&')}"`
-}
-
-// Formats a field path for a filter expression.
-export function pathOf(names: string[]): string {
-  return names.map((name) => (/^[a-z_][\w-]*$/i.test(name) && !RESERVED.test(name) ? name : quoted(name))).join('.')
 }
 
 function typeOf(scalar: string) {
@@ -57,6 +51,8 @@ export function tokenize(json: string): Token[] {
     if (token === '[') parents.push({})
     last = token
   }
+  const final = all.at(-1)
+  if (final?.path) final.last = true
   return all
 }
 
@@ -84,11 +80,6 @@ export function field(all: Token[], path: string): string {
 }
 
 // Returns the filter expression that matches this value.
-export function condition({ path, text: json }: Token): string {
-  return `${path} = ${json.startsWith('"') ? quoted(nameOf(json)) : json}`
-}
-
-export function addCondition(where: string, more: string): string {
-  if (where === '' || where === more) return more
-  return `${/\bor\b/i.test(where) ? `(${where})` : where} and ${more}`
+export function condition({ path = '', text, last }: Token): string {
+  return filterFor(path, text, last)
 }

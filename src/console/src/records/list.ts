@@ -1,10 +1,11 @@
 // The base class of record lists, which fetches pages and runs searches. Subclasses define the order.
 import { request, segment, query, HttpError } from '../lib/http'
 import { follow } from '../lib/stream'
-import type { KafkaRecord, RecordPage, SearchEnd, SearchProgress } from './api'
+import type { KafkaRecord, RecordPage, SearchEnd, SearchProgress, SearchReport } from './api'
 import { applyOutcomes, firstUndecided, isUndecided } from './outcome'
 import { recordId } from './cursor'
 import { readable } from './record'
+import { mergeReports } from './report'
 
 export interface Filter {
   partition: string
@@ -28,9 +29,10 @@ export interface ListState {
   error: string
   searched: number
   progress: SearchProgress | null // set while a search is running
+  report: SearchReport | null
 }
 
-export const INITIAL_STATE: ListState = { records: [], waiting: 0, skipped: 0, more: false, earlier: false, busy: true, error: '', searched: 0, progress: null }
+export const INITIAL_STATE: ListState = { records: [], waiting: 0, skipped: 0, more: false, earlier: false, busy: true, error: '', searched: 0, progress: null, report: null }
 export const PREVIEW_BYTES = 16_384 // the node truncates keys and values to this size
 export const PAGE = 50
 const HITS = 200
@@ -42,7 +44,7 @@ const BATCH_MS = 150 // records that arrive within this time are rendered togeth
 
 type Message =
   | { event: 'message'; id: string; data: KafkaRecord }
-  | { event: 'progress'; id: string; data: SearchProgress }
+  | { event: 'progress'; id: string; data: SearchProgress, SearchReport }
   | { event: 'end'; id: string; data: SearchEnd }
 
 export function isSearch({ key, text, where }: Filter): boolean {
@@ -178,6 +180,7 @@ export abstract class RecordList {
           if (event === 'progress') return this.update({ progress: data, searched: before + data.searched })
           stop()
           add()
+          if (data.searched > 0) this.update({ report: mergeReports(this.state.report, data) })
           if (!ENDS.includes(data.reason)) {
             this.update({ error: data.reason })
             return void this.pause(RETRY_MS).then(() => cancelled || this.search(order, data.behind ?? behind, ended))

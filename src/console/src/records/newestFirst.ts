@@ -50,7 +50,7 @@ export class NewestFirst extends RecordList {
     this.live ||= page.after
     this.waiting = this.waiting.filter((record) => this.isNew(record))
     this.before = page.before ?? startCursor(page.after)
-    this.update({ records: searching ? [] : page.events, waiting: this.waiting.length, more: page.before !== null, busy: searching, searched: 0 })
+    this.update({ records: searching ? [] : page.events, waiting: this.waiting.length, more: page.before !== null, busy: searching, searched: 0, report: null })
     if (searching) this.continueSearch('')
     if (this.waiting.length + this.missed > 0) this.schedule()
   }

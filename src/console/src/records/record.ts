@@ -16,7 +16,7 @@ export function base64Of(bytes: Uint8Array): string {
 
 // The node sends text with escape sequences as base64 to protect terminals. A browser can display it safely.
 function readableBytes(bytes: Bytes | null): Bytes | null {
-  if (bytes?.base64 === undefined) return bytes
+  if (bytes?.base64 === undefined || bytes.decoded) return bytes
   const raw = bytesOf(bytes)
   const text = textOf(raw.filter((byte) => byte !== 0x1b), raw.length < bytes.size)
   if (text === undefined) return bytes
@@ -29,7 +29,7 @@ export function readable(record: KafkaRecord): KafkaRecord {
 }
 
 export function isTruncated(bytes: Bytes | null): boolean {
-  return bytes !== null && bytesOf(bytes).length < bytes.size
+  return bytes !== null && (bytes.decoded?.truncated ?? bytesOf(bytes).length < bytes.size)
 }
 
 export function isComplete(record: KafkaRecord): boolean {
