@@ -27,8 +27,7 @@ TEST(Console, has_a_page_and_everything_that_it_names) {
   ASSERT_NE(page, files.end());
   const std::string html = decompressed(*page);
   EXPECT_NE(html.find("<!doctype html>"), std::string::npos);
-  for (std::size_t at = html.find("/assets/"); at != std::string::npos;
-       at = html.find("/assets/", at + 1)) {
+  for (std::size_t at = html.find("/assets/"); at != std::string::npos; at = html.find("/assets/", at + 1)) {
     const std::string path = html.substr(at, html.find('"', at) - at);
     EXPECT_NE(std::ranges::find(files, std::string_view(path), &ConsoleFile::path), files.end()) << path;
   }

@@ -44,6 +44,8 @@ def log_in(opened: Any, provider: Any, user: str) -> str:
     """Returns the Cookie header of the session."""
     choose(opened, provider)
     provider.log_in(opened, user)
+    if opened.viewport_size == PHONE:
+        opened.get_by_role("button", name="Menu").click()
     opened.get_by_role("button", name="Log out").wait_for()
     return cookies_of(opened)
 

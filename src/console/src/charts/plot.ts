@@ -53,7 +53,8 @@ function drawMarks(plot: uPlot, { marks, begin, step_ms: step }: History) {
   ctx.save()
   ctx.lineWidth = uPlot.pxRatio
   ctx.setLineDash([3 * uPlot.pxRatio])
-  for (const { at, kind } of marks.filter((mark) => mark.at >= begin)) {
+  const failuresLast = marks.filter(({ at }) => at >= begin).sort((a, b) => Number(a.kind === 'lost') - Number(b.kind === 'lost'))
+  for (const { at, kind } of failuresLast) {
     const x = Math.round(plot.valToPos(at - ((at - begin) % step), 'x', true)) + 0.5
     ctx.strokeStyle = token(kind === 'lost' ? '--bad' : '--muted')
     ctx.stroke(new Path2D(`M${x},${bbox.top}v${bbox.height}`))

@@ -59,8 +59,8 @@ function ClusterCharts() {
 }
 
 export function OverviewPage() {
-  const { value, error } = usePolled<Attention>('/api/attention', ATTENTION_POLL_MS)
-  const attention = value && !error && <AttentionList items={value.items} />
+  const problems = usePolled<Attention>('/api/attention', ATTENTION_POLL_MS)
+  const attention = problems.value && <Loaded resource={problems}>{({ items }) => <AttentionList items={items} />}</Loaded>
   const hidden = useConnection().state?.hidden
   return (
     <>

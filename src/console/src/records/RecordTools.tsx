@@ -61,7 +61,7 @@ export function RecordTools({ view, records }: Props) {
         </Button>
       </Menu>
       <CommandMenu>
-        <Command args={consumeCommand(selection, from, linked !== '')} />
+        <Command args={consumeCommand(selection, from, linked !== '', records.some((record) => record.transaction))} />
         {isSearch(selection) && <small>The command does not apply the search.</small>}
       </CommandMenu>
       <ErrorNotice error={error && `The records could not be saved. ${error}`} />

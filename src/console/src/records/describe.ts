@@ -34,7 +34,8 @@ export function statusText(selection: Selection, state: ListState): string {
 }
 
 // The command follows a live list, prints a linked record, or prints one page from the start position.
-export function consumeCommand({ topic, partition }: Pick<Selection, 'topic' | 'partition'>, from: string, single: boolean): string[] {
-  const range = from === '' ? ['--from', 'end'] : ['--from', positionArgument(from), '--count', String(single ? 1 : PAGE)]
-  return ['topic', 'consume', ...named(topic, ...(partition ? ['--partition', partition] : []), ...range)]
+export function consumeCommand({ topic, partition }: Pick<Selection, 'topic' | 'partition'>, from: string, single: boolean, uncommitted = false): string[] {
+  const range = from === '' ? ['--from', 'last:20', '--follow'] : ['--from', positionArgument(from), '--count', String(single ? 1 : PAGE)]
+  const isolation = uncommitted ? ['--isolation-level', 'read_uncommitted'] : []
+  return ['topic', 'consume', ...named(topic, ...(partition ? ['--partition', partition] : []), ...range, ...isolation)]
 }

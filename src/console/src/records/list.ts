@@ -44,7 +44,7 @@ const BATCH_MS = 150 // records that arrive within this time are rendered togeth
 
 type Message =
   | { event: 'message'; id: string; data: KafkaRecord }
-  | { event: 'progress'; id: string; data: SearchProgress, SearchReport }
+  | { event: 'progress'; id: string; data: SearchProgress }
   | { event: 'end'; id: string; data: SearchEnd }
 
 export function isSearch({ key, text, where }: Filter): boolean {
