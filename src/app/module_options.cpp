@@ -206,10 +206,11 @@ HostPort advertised_address(const Config& config) {
   return advertised;
 }
 
-obs::LoggerOptions logger_options(const Config& config, int fd) {
+obs::LoggerOptions logger_options(const Config& config, int fd, obs::RecentLog& recent) {
   return {.level = to_level(config.log.level),
           .format = config.log.format == LogFormat::json ? obs::LogFormat::json : obs::LogFormat::text,
-          .fd = fd};
+          .fd = fd,
+          .recent = &recent};
 }
 
 io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::uint64_t descriptors,
@@ -285,6 +286,7 @@ http::SiteOptions site_options(const Config& config, const NodeIdentity& identit
   options.tls = config.admin.tls;
   options.kafka_tls = config.kafka.tls;
   options.administrator_groups = administrator_groups(config);
+  options.topic_keys = broker::topic_key_help();
   options.sso_session_ms = config.oauth.session_ms;
   return options;
 }

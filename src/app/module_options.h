@@ -20,7 +20,7 @@ namespace esc::app {
 // Returns the address that clients receive in metadata. It is never a wildcard address.
 [[nodiscard]] HostPort advertised_address(const Config& config);
 
-[[nodiscard]] obs::LoggerOptions logger_options(const Config& config, int fd);
+[[nodiscard]] obs::LoggerOptions logger_options(const Config& config, int fd, obs::RecentLog& recent);
 // `descriptors` is the limit of open files of the process.
 [[nodiscard]] io::LoopOptions loop_options(const Config& config, const topo::Plan& plan,
                                            std::uint64_t descriptors, obs::Scope& metrics);

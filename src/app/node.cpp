@@ -276,6 +276,7 @@ int Node::run(const topo::Topology& topology) {
   const std::vector<Finding> findings = check_and_wait_for_names(topology);
   if (gives_up_start()) return finish();
   if (!report_findings(findings)) return 1;
+  parts_.cgroup_memory_bytes = topology.memory_bytes_max.value_or(UINT64_MAX);
   if (Status status = parts_.open(); !status) {
     log_.error("cannot_start", {{"cause", status.error().message}});
     return 1;

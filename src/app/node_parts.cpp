@@ -12,6 +12,7 @@
 #include "esc/app/build_info.h"
 #include "esc/base/wall_clock.h"
 #include "esc/http/site.h"
+#include "http_access.h"
 #include "module_options.h"
 #include "own_address.h"
 #include "thread_memory.h"
@@ -52,7 +53,7 @@ Nanos steady_now() {
 NodeParts::NodeParts(const Config& configured, const topo::Plan& placement, int log_fd)
     : config(configured),
       plan(placement),
-      logger(logger_options(config, log_fd)),
+      logger(logger_options(config, log_fd, recent_log)),
       log(logger.source("main")),
       secret(secret_of_services(config)) {}
 
@@ -85,7 +86,31 @@ std::shared_ptr<ops::History> NodeParts::open_history() {
   return std::make_shared<ops::History>();
 }
 
-Status NodeParts::start_admin(const NodeIdentity& identity) {
+Status NodeParts::start_monitoring(const NodeIdentity& identity) {
+  const auto pages = ops::node_pages(registry,
+                                     {.version = ESC_VERSION,
+                                      .commit = build_commit(),
+                                      .cluster_id = identity.cluster_id,
+                                      .node = std::to_string(config.node.id.value()),
+                                      .data_directory = config.data_dir,
+                                      .log_directory = config.wal_dir},
+                                     [this] { return state.load(std::memory_order_relaxed); });
+  const auto history = config.admin.listen ? open_history() : nullptr;
+  if (Status status = start_admin(identity, pages, history); !status) return status;
+  const bool has_console = config.admin.listen && http_access(config).read;
+  inspector.emplace(NodeInspector::Sources{
+      .plan = plan,
+      .log = recent_log,
+      .metrics_page = std::ranges::find(pages, ops::kMetricsPath, &ops::HttpPage::path)->make,
+      .history = history,
+      .cgroup_memory_bytes = cgroup_memory_bytes,
+      .console_listen = has_console ? to_string(*config.admin.listen) : "",
+      .console_tls = config.admin.tls});
+  return {};
+}
+
+Status NodeParts::start_admin(const NodeIdentity& identity, const std::vector<ops::HttpPage>& pages,
+                              std::shared_ptr<ops::History> history) {
   if (!config.admin.listen) return {};
   const HostPort address = *config.admin.listen;
   ops::HttpOptions options{
@@ -95,14 +120,6 @@ Status NodeParts::start_admin(const NodeIdentity& identity) {
       .limits = {.connections_max = kHttpConnectionsMax},
       .prepare_thread = [this] { prepare_housekeeping_thread("esc-admin", plan.housekeeping_cpus); },
       .usage = http_usage.get()};
-  const auto pages = ops::node_pages(registry,
-                                     {.version = ESC_VERSION,
-                                      .commit = build_commit(),
-                                      .cluster_id = identity.cluster_id,
-                                      .node = std::to_string(config.node.id.value()),
-                                      .data_directory = config.data_dir,
-                                      .log_directory = config.wal_dir},
-                                     [this] { return state.load(std::memory_order_relaxed); });
   const auto metrics = std::ranges::find(pages, ops::kMetricsPath, &ops::HttpPage::path);
   http::SiteOptions of_site = site_options(config, identity);
   of_site.requires_authentication = [this] { return requires_authentication(); };
@@ -113,7 +130,7 @@ Status NodeParts::start_admin(const NodeIdentity& identity) {
   of_site.time = [this] { return control.time(wall_ms(), steady_now()); };
   of_site.metrics = &registry;
   of_site.usage = http_usage;
-  of_site.history = open_history();
+  of_site.history = std::move(history);
   const auto site = http::make_site(std::move(of_site));
   auto server = ops::HttpServer::start(options, pages, site);
   const bool taken = !server && server.error().code == Errc::already_exists && !config.admin.listen_is_set;
@@ -155,6 +172,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     options.group.datagram_path.port = of_loop.port;
     options.broker.connections_max = of_loop.connections_max;
     if (core == 0) options.broker.http_usage = http_usage.get();
+    options.broker.inspector = &*inspector;
     options.broker.node_users = users;
     if (config.oauth.configured()) options.broker.tokens = &*issuers;
     add_certificates(config, *certificates, options);
@@ -235,7 +253,7 @@ Status NodeParts::open() {
   report_open_addresses(identity);
   if (Status status = read_certificates(identity); !status) return status;
   if (Status status = start_issuers(identity); !status) return status;
-  if (Status status = start_admin(identity); !status) return status;
+  if (Status status = start_monitoring(identity); !status) return status;
   return create_cores(identity);
 }
 

@@ -29,6 +29,7 @@
 #include "esc/shard/side_thread.h"
 #include "esc/topo/placement.h"
 #include "listener_certificates.h"
+#include "node_inspector.h"
 
 namespace esc::app {
 
@@ -51,6 +52,8 @@ struct NodeParts {
 
   Config config;
   const topo::Plan& plan;
+  std::uint64_t cgroup_memory_bytes = UINT64_MAX;  // set it before open()
+  obs::RecentLog recent_log;
   obs::Logger logger;
   obs::LogSource log;
   const std::string secret;  // authenticates the node's HTTP services
@@ -62,14 +65,15 @@ struct NodeParts {
   io::LoopWaker waker;
   std::optional<ListenerCertificates> certificates;  // set by open()
   std::optional<oauth::Issuers> issuers;             // set by open()
-  io::Ports ports;                                   // the ports of the datagram path
+  std::atomic<ops::NodeState> state{ops::NodeState::starting};
+  std::optional<NodeInspector> inspector;  // set by open()
+  io::Ports ports;                         // the ports of the datagram path
   std::vector<std::unique_ptr<io::UringLoop>> loops;
   std::unique_ptr<shard::Mesh> mesh;
   std::vector<std::unique_ptr<shard::Shard>> shards;
   std::unique_ptr<shard::SideThread> side_thread;  // uses the shards' memory, so it is destroyed first
   std::unique_ptr<shard::SideThread> handshake_thread;
   std::unique_ptr<shard::SideThread> link_thread;
-  std::atomic<ops::NodeState> state{ops::NodeState::starting};
   std::unique_ptr<ops::HttpServer> admin;  // reads registry and state
 
  private:
@@ -78,7 +82,9 @@ struct NodeParts {
   void report_open_addresses(const NodeIdentity& identity);
   [[nodiscard]] Status read_certificates(const NodeIdentity& identity);
   [[nodiscard]] Status start_issuers(const NodeIdentity& identity);
-  [[nodiscard]] Status start_admin(const NodeIdentity& identity);
+  [[nodiscard]] Status start_monitoring(const NodeIdentity& identity);
+  [[nodiscard]] Status start_admin(const NodeIdentity& identity, const std::vector<ops::HttpPage>& pages,
+                                   std::shared_ptr<ops::History> history);
   [[nodiscard]] Status create_cores(const NodeIdentity& identity);
   [[nodiscard]] std::shared_ptr<ops::History> open_history();
   // Returns the address at which the node reaches its own Kafka listener. It is empty until the port is

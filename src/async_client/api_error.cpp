@@ -23,6 +23,7 @@ Shape shape_of(ErrorCode code) {
     case ErrorCode::unknown_topic_or_partition:
     case ErrorCode::unknown_topic_id:
     case ErrorCode::group_id_not_found:
+    case ErrorCode::transactional_id_not_found:
     case ErrorCode::resource_not_found: return {404, 40403};
     case ErrorCode::topic_authorization_failed:
     case ErrorCode::group_authorization_failed:

@@ -15,6 +15,7 @@ constexpr std::int8_t kDelete = 1;
 
 std::string ConfigOwner::shown() const {
   if (type == kTopic) return "topic " + name;
+  if (type == kGroup) return "consumer group " + name;
   return name.empty() ? "all brokers" : "broker " + name;
 }
 

@@ -155,12 +155,15 @@ Task<Outcome<std::string>> Kafka::leader_of(const Place& place) {
 }
 
 Task<Outcome<std::string>> Kafka::coordinator_of(const Place& place) {
-  const wire::String group = place.name;
-  const wire::FindCoordinatorRequest request = client::ask_for_coordinator(group);
+  const wire::String name = place.name;
+  const bool of_group = place.kind == Place::Kind::coordinator;
+  const wire::FindCoordinatorRequest request = client::ask_for_coordinator(
+      name, of_group ? client::KeyType::group : client::KeyType::transactional_id);
   Outcome<Lease> lease = co_await any();
   if (!lease) co_return std::unexpected(std::move(lease.error()));
   const auto reply =
       co_await (*lease)->call<wire::FindCoordinatorResponse>(request, lookup_timeout(connector_, *lease));
+  if (!reply && reply.error().code == Errc::too_large) co_return std::unexpected(broken(reply.error()));
   if (!reply) {
     avoid((*lease)->address());
     co_return not_now(reply.error().message);
@@ -168,13 +171,15 @@ Task<Outcome<std::string>> Kafka::coordinator_of(const Place& place) {
   client::Coordinator found = client::coordinator_in(reply->message);
   if (found.error == ErrorCode::none) co_return std::move(found.address);
   avoid((*lease)->address());
-  co_return std::unexpected(error_of(found.error, "consumer group " + place.name));
+  co_return std::unexpected(
+      error_of(found.error, (of_group ? "consumer group " : "transactional id ") + place.name));
 }
 
 Task<Outcome<std::string>> Kafka::address_of(const Place& place) {
   if (!place.address.empty()) co_return place.address;
   if (place.kind == Place::Kind::leader) co_return co_await leader_of(place);
-  if (place.kind == Place::Kind::coordinator) co_return co_await coordinator_of(place);
+  if (place.kind == Place::Kind::coordinator || place.kind == Place::Kind::transaction_coordinator)
+    co_return co_await coordinator_of(place);
   const std::vector<std::string> none;
   const auto reply = co_await metadata(&none);
   if (!reply) co_return std::unexpected(reply.error());

@@ -108,8 +108,8 @@ Task<Outcome<std::map<PartitionRef, Size>>> sizes_of(Kafka& kafka, const std::ve
   co_return std::move(sizes);
 }
 
-Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(
-    Kafka& kafka, const std::map<PartitionRef, Size>& sizes) {
+Task<Outcome<std::map<std::string, TopicGrowth>>> growth_of(Kafka& kafka,
+                                                            const std::map<PartitionRef, Size>& sizes) {
   using client::GrowthEstimate;
   std::vector<std::string> topics;
   for (const auto& [spot, size] : sizes) {
@@ -134,7 +134,7 @@ Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(
     for (const std::int64_t age : GrowthEstimate::kAgesMs)
       co_await ask_offsets(kafka, address, led, now - age, take);
   }
-  std::map<std::string, GrowthEstimate> estimates;
+  std::map<std::string, TopicGrowth> estimates;
   std::set<std::string> incomplete;
   for (const auto& [spot, size] : sizes) {
     GrowthEstimate::Partition partition{.first = size.first, .end = size.end};
@@ -143,7 +143,10 @@ Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(
       continue;
     }
     std::ranges::copy(found[spot], partition.at_age.begin());
-    estimates.try_emplace(spot.topic, now).first->second.add(partition);
+    TopicGrowth& growth = estimates.try_emplace(spot.topic, TopicGrowth{GrowthEstimate(now)}).first->second;
+    growth.estimate.add(partition);
+    static_assert(GrowthEstimate::kAgesMs[2] == 3'600'000);
+    if (size.end > size.first && partition.at_age[2].offset != size.first) growth.partial = false;
   }
   for (const std::string& topic : incomplete) estimates.erase(topic);
   co_return std::move(estimates);

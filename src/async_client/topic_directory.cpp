@@ -64,7 +64,12 @@ Task<Outcome<std::shared_ptr<const TopicRows>>> TopicDirectory::ask() {
     auto part = co_await walk.next();
     if (!part) co_return std::unexpected(std::move(part.error()));
     if (part->empty()) break;
-    for (const TopicRow& row : *part) all->partitions += row.partitions;
+    for (const TopicRow& row : *part) {
+      all->partitions += row.partitions;
+      if (!has_internal_name(row.name)) continue;
+      ++all->internal_topics;
+      all->internal_partitions += row.partitions;
+    }
     std::ranges::move(*part, std::back_inserter(all->rows));
   }
   co_return std::shared_ptr<const TopicRows>(std::move(all));

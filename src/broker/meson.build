@@ -1,5 +1,5 @@
 module_sources = files(
-  'settings/node_settings.cpp', 'settings/quota_keys.cpp', 'settings/topic_keys.cpp', 'settings/topic_settings.cpp',
+  'settings/node_settings.cpp', 'settings/quota_keys.cpp', 'settings/topic_key_help.cpp', 'settings/topic_keys.cpp', 'settings/topic_settings.cpp',
   'core/access.cpp', 'core/audit.cpp', 'core/cluster_view.cpp', 'core/core_context.cpp', 'core/limits.cpp', 'core/metrics.cpp', 'core/denials.cpp',
   'requests/buffer_pool.cpp', 'requests/client_history.cpp', 'requests/clients.cpp', 'requests/connection.cpp', 'requests/authentication.cpp', 'requests/memory_queue.cpp', 'requests/quotas.cpp',
   'requests/request_manager.cpp', 'requests/request_memory.cpp',
@@ -21,7 +21,7 @@ module_sources = files(
   'api/describe_topic_partitions.cpp', 'api/dispatch.cpp', 'api/elect_leaders.cpp', 'api/features.cpp',
   'api/fetch.cpp', 'api/find_coordinator.cpp', 'api/init_producer_id.cpp', 'api/list_offsets.cpp',
   'api/metadata.cpp', 'api/mutations.cpp', 'api/node_status.cpp', 'api/offset_for_leader_epoch.cpp', 'api/produce.cpp',
-  'api/raise_groups.cpp', 'api/reassignments.cpp', 'api/denials.cpp', 'api/sasl.cpp', 'api/shown_settings.cpp', 'api/topics.cpp',
+  'api/raise_groups.cpp', 'api/reassignments.cpp', 'api/denials.cpp', 'api/sasl.cpp', 'api/shown_settings.cpp', 'api/status_sections.cpp', 'api/topics.cpp',
   'api/transactional_producers.cpp', 'api/transactions.cpp', 'api/upgrade.cpp', 'api/users.cpp', 'api/write_txn_markers.cpp',
 )
 module_needs = ['base', 'obs', 'wire', 'dedup', 'auth', 'io', 'coord', 'store', 'peer', 'txn', 'replica']

@@ -95,7 +95,20 @@ Task<HandlerResult> api_topic(Call& call);
 // api_events.cpp
 Task<HandlerResult> api_topic_events(Call& call);
 
+// api_topic_settings.cpp
+Task<HandlerResult> api_topic_settings(Call& call);
+Task<HandlerResult> api_new_topic_settings(Call& call);
+
+// api_nodes.cpp
+Task<HandlerResult> api_node(Call& call);
+
+// api_quotas.cpp
+Task<HandlerResult> api_quotas(Call& call);
+Task<HandlerResult> api_replace_quotas(Call& call);
+
 // api_transactions.cpp
+Task<HandlerResult> api_transactions(Call& call);
+Task<HandlerResult> api_abort_transaction(Call& call);
 Task<HandlerResult> api_topic_transactions(Call& call);
 
 // api_search.cpp
@@ -111,6 +124,7 @@ Task<HandlerResult> api_group(Call& call);
 
 // api_group_changes.cpp
 Task<HandlerResult> api_reset_group(Call& call);
+Task<HandlerResult> api_mute_group(Call& call);
 Task<HandlerResult> api_delete_group(Call& call);
 Task<HandlerResult> api_delete_offsets(Call& call);
 

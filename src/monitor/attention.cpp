@@ -4,8 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <functional>
+#include <tuple>
 #include <utility>
 
 #include "esc/async_client/transactions.h"
@@ -19,7 +21,7 @@ namespace esc::monitor {
 
 namespace {
 
-constexpr std::int64_t kUnreadMsMax = 300'000;  // long enough for consumers to restart
+constexpr std::int64_t kBlockedMsMin = 30'000;  // consumers often wait for a short transaction
 constexpr std::int64_t kLateMsMin = 60'000;     // a smaller lag is not reported
 constexpr std::size_t kLooksMin = 6;
 constexpr std::size_t kCurveMinutesMin = 60;  // a short burst must not be extrapolated to a week
@@ -29,6 +31,25 @@ constexpr double kFreeShareBad = 0.05;
 constexpr double kBehindMsMax = 1'000;
 constexpr std::ptrdiff_t kSlowMinutes = 3;
 constexpr std::size_t kPartitionsNamed = 5;
+
+struct ItemKind {
+  std::string_view name;
+  std::string_view summary{};  // the text that follows the number of items
+};
+constexpr std::array kKindsByUrgency = {
+    ItemKind{"cluster"},
+    ItemKind{"disk_fills", "nodes are running out of disk space"},
+    ItemKind{"follower_slow", "nodes replicate slowly"},
+    ItemKind{"transaction_open", "transactions have been open for more than 5 min"},
+    ItemKind{"group_blocked", "consumer groups are waiting for open transactions"},
+    ItemKind{"group_falls_behind", "consumer groups are falling behind"},
+    ItemKind{"partitions_unread", "consumer groups have unassigned partitions"},
+    ItemKind{"group_unread", "consumer groups have no active members"}};
+
+std::vector<std::string> describe_command(const char* noun, const std::string& name) {
+  if (name.starts_with('-')) return {noun, "describe", "--", name};
+  return {noun, "describe", name};
+}
 
 std::string waited(std::int64_t lag_ms) {
   return lag_ms < 0 ? "" : " (" + duration_text(lag_ms) + ")";
@@ -83,10 +104,26 @@ std::optional<AttentionItem> evaluate_unread(AttentionItem need) {
   need.sentence =
       fmt::format("Consumer group {} has no member assigned to {} of {}, which has unconsumed records{}.",
                   shown(need.group), partitions_text(topic.unread), shown(name), waited(topic.unread_ms));
-  need.next =
-      "Subscribe its consumers to the topic, or delete its offsets for the topic if they are no longer "
-      "needed.";
-  need.commands = {{"group", "describe", need.group}, {"group", "delete", need.group, "--topic", name}};
+  need.next = "Check that its consumers subscribe to the topic.";
+  return need;
+}
+
+std::optional<AttentionItem> evaluate_blocked(AttentionItem need, const ConsumerGroupFacts& group, WallMs now,
+                                              const TransactionsByProducer& transactions) {
+  const auto* const topic = blocked_topic(group);
+  if (topic == nullptr || now - topic->second.blocked->since < kBlockedMsMin) return std::nullopt;
+  const BlockedPartition& blocked = *topic->second.blocked;
+  need.kind = "group_blocked";
+  need.topic = topic->first;
+  std::string transaction = "an open transaction";
+  if (const auto found = transactions.find(blocked.producer_id); found != transactions.end()) {
+    need.transactional_id = found->second.id;
+    transaction = "the open transaction of " + shown(need.transactional_id);
+    need.commands.insert(need.commands.begin(), describe_command("transaction", need.transactional_id));
+  }
+  need.sentence = fmt::format("Consumer group {} is waiting for {} in partition {} of {}.", shown(need.group),
+                              transaction, blocked.partition, shown(need.topic));
+  need.next = "Check the producer of the transaction. The consumers continue when the transaction ends.";
   return need;
 }
 
@@ -114,23 +151,30 @@ std::string when_full(double days) {
 
 }  // namespace
 
+const std::pair<const std::string, TopicLag>* blocked_topic(const ConsumerGroupFacts& group) {
+  const std::pair<const std::string, TopicLag>* longest = nullptr;
+  for (const auto& topic : group.topics) {
+    const auto& blocked = topic.second.blocked;
+    if (blocked && (longest == nullptr || blocked->since < longest->second.blocked->since)) longest = &topic;
+  }
+  return longest;
+}
+
 std::optional<AttentionItem> evaluate_group(const std::string& name, const ConsumerGroupFacts& group,
-                                            WallMs now) {
+                                            WallMs now, const TransactionsByProducer& transactions) {
   if (group.lag_events <= 0) return std::nullopt;
-  AttentionItem need{.group = name, .topics = late_topics(group)};
+  AttentionItem need{.group = name, .topics = late_topics(group), .lag_events = group.lag_events};
+  need.commands.push_back(describe_command("group", name));
   if (!group.has_members()) {
-    // If the lag in time is unknown, use the age of the oldest sample.
-    const std::int64_t since =
-        group.lag_ms >= 0 || group.looks.empty() ? group.lag_ms : now - group.looks.front().at;
-    need.level = since >= kUnreadMsMax ? Severity::bad : Severity::warn;
+    need.muted = group.muted;
     need.kind = "group_unread";
     need.sentence = fmt::format("Consumer group {} has no active members. Lag{}: {}{}.", shown(name),
                                 on_topics(need), records_text(group.lag_events), waited(group.lag_ms));
-    need.next = "Start its consumers, or delete the consumer group if it is no longer needed.";
-    need.commands = {{"group", "describe", name}, {"group", "delete", name}};
+    need.next = "Start its consumers, or mute the consumer group if it is idle on purpose.";
     return need;
   }
   if (auto unread = evaluate_unread(need)) return unread;
+  if (auto blocked = evaluate_blocked(need, group, now, transactions)) return blocked;
   if (!grows(group.looks) || (group.lag_ms >= 0 && group.lag_ms < kLateMsMin)) return std::nullopt;
   need.kind = "group_falls_behind";
   need.sentence =
@@ -139,7 +183,6 @@ std::optional<AttentionItem> evaluate_group(const std::string& name, const Consu
                   fmt::group_digits(group.lag_events - group.looks.front().lag_events),
                   duration_text(now - group.looks.front().at));
   need.next = "Add consumers (up to one per partition), or find out why they are slow.";
-  need.commands = {{"group", "describe", name}};
   return need;
 }
 
@@ -163,7 +206,7 @@ std::optional<AttentionItem> evaluate_disk(const DiskCurve& disk) {
                       ? fmt::format("The disk of node {} will be full in {} at the current rate ({} free).",
                                     disk.node, when_full(days), left)
                       : fmt::format("The disk of node {} is nearly full ({} free).", disk.node, left);
-  need.next = "Reduce the retention of the fastest-growing topics, or add disk space.";
+  need.next = "Check which topics grow fastest, and add disk space if the growth is expected.";
   need.commands = {{"cluster", "disk"}};
   return need;
 }
@@ -193,21 +236,15 @@ std::optional<AttentionItem> evaluate_transaction(const client::Transaction& tra
   }
   need.sentence = fmt::format("The transaction of {} has been open for {}{}.", shown(transaction.id),
                               duration_text(open_ms), held_up);
-  const auto command = [&](const char* verb) {
-    std::vector<std::string> words{"transaction", verb};
-    if (transaction.id.starts_with('-')) words.emplace_back("--");
-    words.push_back(transaction.id);
-    return words;
-  };
+  need.commands.push_back(describe_command("transaction", transaction.id));
   if (transaction.state != "Ongoing") {
     need.level = Severity::bad;
     need.next = "Its outcome is decided, and it completes as soon as all Raft groups can commit.";
-    need.commands = {command("describe"), {"cluster", "status"}};
+    need.commands.push_back({"cluster", "status"});
     return need;
   }
-  need.next = fmt::format("Check its producer, or abort the transaction. Its timeout is {}.",
+  need.next = fmt::format("Check its producer. The transaction times out after {}.",
                           duration_text(transaction.timeout_ms));
-  need.commands = {command("describe"), command("abort")};
   return need;
 }
 
@@ -217,6 +254,24 @@ AttentionItem from_health(const std::string& sentence, Severity level) {
   need.next = "Run esctl cluster status for details.";
   need.commands = {{"cluster", "status"}};
   return need;
+}
+
+void sort_by_urgency(std::vector<AttentionItem>& items) {
+  sort_by(items, std::greater(), [](const AttentionItem& item) {
+    const auto urgency =
+        kKindsByUrgency.end() - std::ranges::find(kKindsByUrgency, item.kind, &ItemKind::name);
+    return std::tuple(urgency, item.level, item.lag_events);
+  });
+}
+
+std::string summarize_similar(std::span<const AttentionItem> items) {
+  if (items.size() < 2) return {};
+  const auto* const kind = std::ranges::find(kKindsByUrgency, items.front().kind, &ItemKind::name);
+  if (kind == kKindsByUrgency.end() || kind->summary.empty()) return {};
+  std::int64_t lag = 0;
+  for (const AttentionItem& item : items) lag += item.lag_events;
+  return fmt::format("{} {}.{}", fmt::group_digits(items.size()), kind->summary,
+                     lag == 0 ? "" : " Total lag: " + records_text(lag) + ".");
 }
 
 }  // namespace esc::monitor

@@ -9,6 +9,7 @@
 #include "esc/base/sorting.h"
 #include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
+#include "esc/monitor/http_address.h"
 #include "esc/wire/api/describe_nodes.h"
 
 namespace esc::monitor {
@@ -67,6 +68,10 @@ Task<void> State::list_nodes() {
   for (const auto& described : reply->message.nodes) {
     Node node{.id = described.node_id,
               .address = client::address_text(described.host, described.port),
+              .peer_address = described.peer_host.empty()
+                                  ? ""
+                                  : client::address_text(described.peer_host, described.peer_port),
+              .rack = std::string(described.rack),
               .leaving = described.leaving};
     nodes.push_back(std::move(node));
   }
@@ -236,9 +241,17 @@ Json State::node_json(const Node& node, const std::vector<RaftGroup>& groups) co
   }
   Json json = {
       {"id", node.id}, {"address", node.address}, {"answers", node.answers()}, {"leaving", node.leaving}};
+  json["peer_address"] = node.peer_address.empty() ? Json(nullptr) : Json(node.peer_address);
+  json["rack"] = node.rack.empty() ? Json(nullptr) : Json(node.rack);
+  const std::string console = reachable_http_address(std::string(node.status->console_listen), node.address);
+  json["console_url"] = nullptr;
+  if (!console.empty())
+    json["console_url"] = fmt::format("{}://{}/", node.status->console_tls ? "https" : "http", console);
   json["version"] = node.status->version;
   json["uptime_ms"] = node.status->uptime_ms;
   json["cores"] = node.status->cores;
+  json["cpus"] = json::or_null(node.status->cpus);
+  json["memory_limit_bytes"] = json::or_null(node.status->memory_limit_bytes);
   json["disk"] = nullptr;  // release 0.1.0 does not report it
   if (node.status->disk_bytes > 0)
     json["disk"] = {{"total_bytes", node.status->disk_bytes}, {"free_bytes", node.status->disk_free_bytes}};

@@ -13,28 +13,31 @@
 #include "esc/async_client/sizes.h"
 #include "esc/async_client/topic_directory.h"
 #include "esc/async_client/transactions.h"
-#include "esc/base/sorting.h"
 #include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
 #include "esc/json/json_view.h"
-#include "esc/obs/short_histogram.h"
 #include "esc/wire/api/describe_log_dirs.h"
 
 namespace esc::monitor {
 
 namespace {
 
-constexpr Nanos kNodesEvery = 10 * kSecond;
-constexpr Nanos kListsEvery = 10 * kSecond;  // the minimum; grows with the number of items
+constexpr std::int64_t kTickMs = ops::RecentHistory::kTickMs;
+constexpr Nanos kTransactionsEvery = 10 * kSecond;
+constexpr Nanos kListsEvery = 5 * kSecond;  // the minimum; grows with the number of items
 constexpr Nanos kEachPartition = 6 * kMillisecond;
 constexpr Nanos kEachGroup = 50 * kMillisecond;
 constexpr std::chrono::minutes kOthersEvery{1};
 constexpr Nanos kBreath = 5 * kMillisecond;
-constexpr std::size_t kGroupsKept = 200;         // the history keeps those with the largest lag
-constexpr std::size_t kTopicsKept = 250;         // the history keeps the largest
+// The numbers of consumer groups and topics that the history keeps for a day, and for an hour.
+constexpr std::size_t kGroupsKept = 200;
+constexpr std::size_t kTopicsKept = 250;
+constexpr std::size_t kRecentGroupsKept = 300;
+constexpr std::size_t kRecentTopicsKept = 400;
+constexpr std::chrono::seconds kMuteReplicatedWithin{2};
 constexpr std::chrono::minutes kGrowthEvery{1};  // lookups by time read from the disk
 constexpr std::int64_t kSameElectionMs = 5'000;
-constexpr std::int64_t kSameLossMs = 15'000;  // each node polls only every ten seconds
+constexpr std::int64_t kSameLossMs = 15'000;  // a node may poll only every ten seconds
 constexpr double kUnknownState = std::numeric_limits<double>::quiet_NaN();
 
 // Returns nullopt if the value is not a number, for example null.
@@ -50,8 +53,12 @@ std::vector<const std::pair<const std::string, Facts>*> largest(const std::map<s
                                                                 std::size_t count, Size size) {
   std::vector<const std::pair<const std::string, Facts>*> rows;
   for (const auto& entry : all) rows.push_back(&entry);
-  sort_by(rows, std::greater(), [&](const auto* row) { return size(row->second); });
-  if (rows.size() > count) rows.resize(count);
+  count = std::min(count, rows.size());
+  const auto before = [&](const auto* a, const auto* b) {
+    return size(a->second) != size(b->second) ? size(a->second) > size(b->second) : a->first < b->first;
+  };
+  std::partial_sort(rows.begin(), rows.begin() + static_cast<std::ptrdiff_t>(count), rows.end(), before);
+  rows.resize(count);
   return rows;
 }
 
@@ -67,14 +74,23 @@ std::set<async_client::PartitionRef> read_by_members(const async_client::Describ
   return read;
 }
 
+// Prefers the partition that was already blocked at the previous measurement, and otherwise the first one.
+void note_blocked(TopicLag& topic, const wire::GroupLagResponse::Partition& one,
+                  const std::optional<BlockedPartition>& before, WallMs now) {
+  if (one.blocking_producer_id < 0) return;
+  const std::int64_t offset = std::max(one.committed_offset, one.log_start_offset);
+  if (before && before->partition == one.partition_index && before->offset == offset) topic.blocked = before;
+  if (!topic.blocked) topic.blocked = {one.partition_index, offset, one.blocking_producer_id, now};
+}
+
 }  // namespace
 
 double TopicFacts::bytes_per_day() const {
-  return bytes < 0 || !growth || events <= 0 ? -1 : growth->bytes_per_day(bytes);
+  return bytes < 0 || !growth || events <= 0 ? -1 : growth->estimate.bytes_per_day(bytes);
 }
 
 void ConsumerGroupFacts::take_lag(const wire::GroupLagResponse& lag,
-                                  const async_client::DescribedGroup* group) {
+                                  const async_client::DescribedGroup* group, WallMs now) {
   const auto before = std::exchange(topics, {});
   const std::set<async_client::PartitionRef> read =
       group == nullptr ? std::set<async_client::PartitionRef>() : read_by_members(*group);
@@ -93,6 +109,8 @@ void ConsumerGroupFacts::take_lag(const wire::GroupLagResponse& lag,
     lag_ms = std::max(lag_ms, one.lag_ms);
     topic.lag_events += events;
     topic.lag_ms = std::max(topic.lag_ms, one.lag_ms);
+    const auto earlier = before.find(name);
+    note_blocked(topic, one, earlier == before.end() ? std::nullopt : earlier->second.blocked, now);
     if (events == 0 || !is_unread(name, one.partition_index)) continue;
     topic.unread.push_back(one.partition_index);
     topic.unread_ms = std::max(topic.unread_ms, one.lag_ms);
@@ -122,16 +140,6 @@ void ConsumerGroupFacts::retain_topics(const std::set<std::string>& visible) {
   }
 }
 
-std::string Survey::of_node(std::int32_t node, std::string_view what) {
-  return fmt::format("node {} {}", node, what);
-}
-std::string Survey::of_group(std::string_view group, std::string_view what) {
-  return fmt::format("group {} {}", what, group);
-}
-std::string Survey::of_topic(std::string_view topic, std::string_view what) {
-  return fmt::format("topic {} {}", what, topic);
-}
-
 Survey::Survey(Kafka& nodes, const LocalNode& options)
     : nodes_(nodes), history_(options.history), state_(nodes, options) {
   if (history_ == nullptr) return;
@@ -145,10 +153,13 @@ TopicFigures Survey::topic(const std::string& name, const Permissions& permissio
   const auto found = topics_.find(name);
   if (found == topics_.end() || !permissions.describes(auth::ResourceType::topic, name)) return {};
   const TopicFacts& facts = found->second;
-  TopicFigures figures{.events = facts.events, .events_per_second = facts.events_per_second};
+  TopicFigures figures{.events = facts.events,
+                       .events_per_second = facts.events_per_second,
+                       .abort_markers = facts.abort_markers};
   if (!permissions.sees_size_of(name)) return figures;
   figures.bytes = facts.bytes;
   figures.bytes_per_day = facts.bytes_per_day();
+  figures.growth_partial = facts.growth && facts.growth->partial;
   figures.partition_bytes = &facts.partition_bytes;
   return figures;
 }
@@ -173,6 +184,13 @@ std::map<std::string, ConsumerGroupFacts> Survey::groups(const Permissions& perm
     if (auto facts = group(entry.first, permissions)) visible.emplace(entry.first, std::move(*facts));
   }
   return visible;
+}
+
+void Survey::note_muted(const std::string& name, bool muted) {
+  const auto found = groups_.find(name);
+  if (found == groups_.end()) return;
+  found->second.muted = muted;
+  muted_at_[name] = Clock::now();
 }
 
 std::vector<std::int32_t> Survey::nodes() const {
@@ -210,7 +228,7 @@ void Survey::take_over(std::string_view text) {
     const auto id = node.integer("id");
     const auto series = node.member("series");
     if (!id || !series) continue;
-    add(*series, [&](const std::string& name) { return of_node(static_cast<std::int32_t>(*id), name); });
+    add(*series, [&](const std::string& name) { return node_series(static_cast<std::int32_t>(*id), name); });
   }
   const std::int64_t now = wall_ms() / ops::History::kMinuteMs;
   for (const auto& [minute, numbers] : minutes) {
@@ -225,9 +243,9 @@ void Survey::take_over(std::string_view text) {
           std::clamp<std::int64_t>(mark.integer(name).value_or(-1), -1, INT32_MAX));
     };
     note({.at = mark.integer("at").value_or(0),
-          .kind = word == "election" ? kElection
-                  : word == "back"   ? kBack
-                                     : kLost,
+          .kind = word == "election" ? kMarkElection
+                  : word == "back"   ? kMarkBack
+                                     : kMarkLost,
           .node = number("node"),
           .before = number("before"),
           .group = number("group")});
@@ -239,11 +257,10 @@ Task<void> Survey::watch_nodes() {
   while (true) {
     (void)co_await state_.newest();
     const std::vector<State::RaftGroup> groups = state_.groups();
-    if (!groups.empty()) {
-      note_marks(groups);
-      record(groups);
-    }
-    co_await nodes_.pause(kNodesEvery);
+    load_.update(state_.words(), groups, std::chrono::nanoseconds(Clock::now().time_since_epoch()).count());
+    if (!groups.empty()) note_marks(groups);
+    record();
+    co_await nodes_.pause((kTickMs - wall_ms() % kTickMs + 1) * kMillisecond);
   }
 }
 
@@ -254,7 +271,7 @@ void Survey::note_marks(const std::vector<State::RaftGroup>& groups) {
     const bool answers = node.status != nullptr;
     const auto before = responded_.find(node.id);
     if (before != responded_.end() && before->second != answers)
-      note({.at = now, .kind = answers ? kBack : kLost, .node = node.id});
+      note({.at = now, .kind = answers ? kMarkBack : kMarkLost, .node = node.id});
     responded_[node.id] = answers;
   }
   led_.resize(groups.size(), {-1, 0});
@@ -262,7 +279,7 @@ void Survey::note_marks(const std::vector<State::RaftGroup>& groups) {
     const State::RaftGroup& group = groups[i];
     if (group.leader < 0 || group.elected_ms < 0 || led_[i].second == group.term) continue;
     const ops::History::Mark mark{.at = now - group.elected_ms,
-                                  .kind = kElection,
+                                  .kind = kMarkElection,
                                   .node = group.leader,
                                   .before = led_[i].first,
                                   .group = static_cast<std::int32_t>(i)};
@@ -272,7 +289,7 @@ void Survey::note_marks(const std::vector<State::RaftGroup>& groups) {
 }
 
 void Survey::note(const ops::History::Mark& mark) {
-  const std::int64_t apart = mark.kind == kElection ? kSameElectionMs : kSameLossMs;
+  const std::int64_t apart = mark.kind == kMarkElection ? kSameElectionMs : kSameLossMs;
   const bool is_known = std::ranges::any_of(history_->marks(), [&](const ops::History::Mark& known) {
     return known.kind == mark.kind && known.group == mark.group && known.node == mark.node &&
            std::abs(known.at - mark.at) < apart;
@@ -280,90 +297,77 @@ void Survey::note(const ops::History::Mark& mark) {
   if (!is_known) history_->mark(mark);
 }
 
-// The values of a minute cover the time from its first poll to the first poll of the next minute.
-void Survey::record(const std::vector<State::RaftGroup>& groups) {
-  const std::int64_t minute = wall_ms() / ops::History::kMinuteMs;
-  const auto now = Clock::now();
+// A poll at the start of a tick measures the previous tick. A late poll also covers the ticks that it missed.
+void Survey::record() {
+  const std::int64_t now = wall_ms() / kTickMs;
+  const std::int64_t previous = std::exchange(tick_, now);
+  if (previous < 0) return;
+  std::vector<Measurement> measured;
+  add_nodes(measured);
+  add_groups(measured);
+  add_topics(measured);
+  for (std::int64_t tick = std::max(previous, now - ops::History::kTicksPerMinute); tick < now; ++tick)
+    record_tick(*history_, tick, measured);
+}
+
+void Survey::add_nodes(std::vector<Measurement>& measured) const {
+  for (const Series& series : kNodeSeries)
+    measured.push_back({std::string(series.name), load_.cluster().of(series.name), series.over_time});
+  for (const std::int32_t id : nodes()) {
+    const Load of_node = load_.node(id);
+    for (const Series& series : kNodeSeries)
+      measured.push_back({node_series(id, series.name), of_node.of(series.name), series.over_time});
+  }
+}
+
+void Survey::add_groups(std::vector<Measurement>& measured) const {
+  if (!groups_measured_) return;
   std::int64_t records = 0;
-  for (const State::RaftGroup& group : groups) records += group.records;
-  if (std::ranges::count(groups, -1, &State::RaftGroup::leader) > 0) records = -1;  // only leaders report it
-  if (begin_.minute >= 0) {
-    Numbers numbers;
-    const double elapsed = std::chrono::duration<double>(now - begin_.at).count();
-    if (records >= begin_.records && begin_.records >= 0 && elapsed > 0)
-      numbers.push_back({"events_per_second", static_cast<double>(records - begin_.records) / elapsed});
-    add_nodes(groups, numbers);
-    add_groups(numbers);
-    add_topics(numbers);
-    history_->record(begin_.minute, numbers);
-  }
-  if (begin_.minute == minute) return;
-  begin_ = {.minute = minute, .at = now, .records = records};
-  for (const client::NodeReport& node : state_.words()) {
-    if (node.status == nullptr) continue;
-    const auto& waits = node.status->produce_waits;
-    begin_.waits[node.id] = {waits.begin(), waits.end()};
-  }
-}
-
-void Survey::add_nodes(const std::vector<State::RaftGroup>& groups, Numbers& numbers) const {
-  double slowest = -1;
-  for (const client::NodeReport& node : state_.words()) {
-    if (node.status == nullptr) continue;
-    const auto before = begin_.waits.find(node.id);
-    const bool known = before != begin_.waits.end() && !before->second.empty();
-    const std::int64_t p99 =
-        known ? obs::percentile_between(before->second, node.status->produce_waits, 99) : -1;
-    if (p99 >= 0) {
-      const double p99_ms = static_cast<double>(p99) / kMillisecond;
-      numbers.push_back({of_node(node.id, "p99_ms"), p99_ms});
-      slowest = std::max(slowest, p99_ms);
-    }
-    if (node.status->disk_bytes > 0) {
-      numbers.push_back({of_node(node.id, "disk_bytes"), static_cast<double>(node.status->disk_bytes)});
-      numbers.push_back(
-          {of_node(node.id, "disk_free_bytes"), static_cast<double>(node.status->disk_free_bytes)});
-    }
-    std::int64_t behind_ms = 0;
-    for (const State::RaftGroup& group : groups) {
-      const auto told = group.behind_ms.find(node.id);
-      if (told != group.behind_ms.end()) behind_ms = std::max(behind_ms, told->second);
-    }
-    numbers.push_back({of_node(node.id, "behind_ms"), static_cast<double>(behind_ms)});
-  }
-  if (slowest >= 0) numbers.push_back({"p99_ms", slowest});
-}
-
-void Survey::add_groups(Numbers& numbers) const {
-  std::int64_t events = 0;
-  std::int64_t latest = 0;
+  std::int64_t largest_ms = 0;
   for (const auto& [name, group] : groups_) {
-    events += group.lag_events;
-    latest = std::max(latest, group.lag_ms);
+    records += group.lag_events;
+    largest_ms = std::max(largest_ms, group.lag_ms);
   }
-  numbers.push_back({"lag_events", static_cast<double>(events)});
-  numbers.push_back({"lag_ms", static_cast<double>(latest)});
+  measured.push_back({"lag_events", static_cast<double>(records)});
+  measured.push_back({"lag_ms", static_cast<double>(largest_ms)});
+  std::size_t rank = 0;
   for (const auto* row :
-       largest(groups_, kGroupsKept, [](const ConsumerGroupFacts& one) { return one.lag_events; })) {
+       largest(groups_, kRecentGroupsKept, [](const ConsumerGroupFacts& one) { return one.lag_events; })) {
     const auto& [name, group] = *row;
-    numbers.push_back({of_group(name, "lag_events"), static_cast<double>(group.lag_events)});
-    numbers.push_back(
-        {of_group(name, "lag_ms"), group.lag_ms < 0 ? kUnknownState : static_cast<double>(group.lag_ms)});
+    const bool for_a_day = rank++ < kGroupsKept;
+    const double lag_ms = group.lag_ms < 0 ? kUnknownState : static_cast<double>(group.lag_ms);
+    measured.push_back({group_series(name, "lag_events"), static_cast<double>(group.lag_events),
+                        Aggregation::largest, for_a_day});
+    measured.push_back({group_series(name, "lag_ms"), lag_ms, Aggregation::largest, for_a_day});
   }
 }
 
-void Survey::add_topics(Numbers& numbers) const {
-  for (const auto* row : largest(topics_, kTopicsKept, [](const TopicFacts& one) { return one.bytes; })) {
-    const auto& [name, topic] = *row;
+// The day has the largest topics. The hour also has small topics that have received records recently.
+void Survey::add_topics(std::vector<Measurement>& measured) const {
+  std::set<std::string_view> added;
+  const auto add = [&](const std::string& name, const TopicFacts& topic, bool for_a_day) {
+    if (!added.insert(name).second) return;
     if (topic.events_per_second >= 0)
-      numbers.push_back({of_topic(name, "events_per_second"), topic.events_per_second});
-    if (topic.bytes >= 0) numbers.push_back({of_topic(name, "bytes"), static_cast<double>(topic.bytes)});
-  }
+      measured.push_back(
+          {topic_series(name, "events_per_second"), topic.events_per_second, Aggregation::mean, for_a_day});
+    if (topic.bytes >= 0)
+      measured.push_back(
+          {topic_series(name, "bytes"), static_cast<double>(topic.bytes), Aggregation::largest, for_a_day});
+  };
+  for (const auto* row : largest(topics_, kTopicsKept, [](const TopicFacts& one) { return one.bytes; }))
+    add(row->first, row->second, true);
+  const auto hour_ago = Clock::now() - std::chrono::hours(1);
+  const auto activity = [&](const TopicFacts& one) { return std::pair(one.grew_at > hour_ago, one.bytes); };
+  for (const auto* row : largest(topics_, kRecentTopicsKept, activity)) add(row->first, row->second, false);
 }
 
 Task<void> Survey::watch_groups() {
   while (true) {
-    (void)co_await measure_groups();
+    // A coordinator may report the old value of a mute for a moment.
+    std::erase_if(muted_at_,
+                  [](const auto& entry) { return entry.second + kMuteReplicatedWithin < Clock::now(); });
+    const auto measured = co_await measure_groups();
+    groups_measured_ = measured.has_value();
     const auto work = static_cast<Nanos>(groups_.size()) * kEachGroup;
     co_await nodes_.pause(std::max(kListsEvery, work));
   }
@@ -383,6 +387,7 @@ Task<Outcome<void>> Survey::measure_groups() {
     const auto described = co_await async_client::describe_group(nodes_, group.id);
     ConsumerGroupFacts& facts = groups_[group.id];
     facts.state = group.state;
+    if (!muted_at_.contains(group.id)) facts.muted = lag->message.muted;
     if (described) facts.members = static_cast<int>(described->members.size());
     facts.take_lag(lag->message, described ? &*described : nullptr);
     const WallMs now = wall_ms();
@@ -397,16 +402,19 @@ Task<Outcome<void>> Survey::measure_groups() {
 Task<void> Survey::watch_transactions() {
   const async_client::TransactionQuery requested{.longer_than_ms = async_client::kLongTransactionMs};
   while (true) {
-    co_await nodes_.pause(kListsEvery);
+    co_await nodes_.pause(kTransactionsEvery);
     const auto found = co_await async_client::open_transactions(nodes_, requested);
-    has_long_transactions_ = !found.empty();
+    has_long_transactions_ = !found.transactions.empty();
   }
 }
 
 Task<void> Survey::watch_topics() {
   while (true) {
     const auto partitions = co_await measure_topics();
-    if (partitions) (void)co_await measure_bytes();
+    if (partitions) {
+      (void)co_await measure_bytes();
+      co_await count_abort_markers();
+    }
     co_await nodes_.pause(std::max(kListsEvery, partitions.value_or(0) * kEachPartition));
   }
 }
@@ -436,11 +444,13 @@ Task<Outcome<std::int64_t>> Survey::measure_topics() {
     }
     for (const auto& [name, newer] : asked) {
       known.insert(name);
+      if (const auto old = topics_.find(name); old != topics_.end()) old->second.events_per_second = -1;
       if (unknown.contains(name)) continue;
       TopicFacts& topic = topics_[name];
       const double elapsed = std::chrono::duration<double>(now - topic.at).count();
       if (topic.at != Clock::time_point() && newer.end >= topic.end && elapsed > 0)
         topic.events_per_second = static_cast<double>(newer.end - topic.end) / elapsed;
+      if (newer.end > topic.end) topic.grew_at = now;
       topic.at = now;
       topic.events = newer.events;
       topic.end = newer.end;
@@ -493,6 +503,18 @@ Task<Outcome<void>> Survey::measure_bytes() {
     for (const auto& [partition, size] : topic.partition_bytes) topic.bytes += size;
   }
   co_return Outcome<void>();
+}
+
+Task<void> Survey::count_abort_markers() {
+  if (topics_.empty()) co_return;
+  const wire::NodeStatusRequest request{.sections = wire::status_section::kAbortMarkers};
+  const auto reply = co_await nodes_.ask<wire::NodeStatusResponse>(async_client::Place::any_node(), request);
+  if (!reply || reply->message.sections == 0) co_return;
+  for (auto& [name, topic] : topics_) topic.abort_markers = 0;
+  for (const auto& markers : reply->message.abort_markers) {
+    const auto found = topics_.find(std::string(markers.topic));
+    if (found != topics_.end()) found->second.abort_markers = markers.count;
+  }
 }
 
 }  // namespace esc::monitor

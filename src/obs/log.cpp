@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "esc/base/assert.h"
+#include "esc/obs/recent_log.h"
 #include "line_format.h"
 
 namespace esc::obs {
@@ -57,6 +58,7 @@ Logger::Logger(const LoggerOptions& options)
     : level_(options.level),
       format_(options.format),
       fd_(options.fd),
+      recent_(options.recent),
       wall_nanos_(options.wall_nanos != nullptr ? options.wall_nanos : &realtime_nanos),
       synchronous_(options.synchronous),
       mask_(options.ring_lines - 1),
@@ -100,7 +102,7 @@ std::size_t Logger::drain() {
     Slot& slot = slots_[head_ & mask_];
     // Acquire pairs with the producer's release in emit(): the text is complete.
     if (slot.sequence.load(std::memory_order_acquire) != head_ + 1) break;
-    write_all(fd_, slot.text, slot.length);
+    write_line(slot.text, slot.length);
     slot.sequence.store(head_ + mask_ + 1, std::memory_order_release);
     ++head_;
     ++lines;
@@ -108,6 +110,11 @@ std::size_t Logger::drain() {
   write_dropped_note();
   draining_.clear(std::memory_order_release);
   return lines;
+}
+
+void Logger::write_line(const char* text, std::size_t length) {
+  if (recent_ != nullptr) recent_->add({text, length});
+  write_all(fd_, text, length);
 }
 
 void Logger::write_dropped_note() {
@@ -122,7 +129,7 @@ void Logger::write_dropped_note() {
                          .event = "log_lines_dropped",
                          .fields = {{"count", dropped - dropped_reported_}, {"total", dropped}},
                          .suppressed = 0});
-  write_all(fd_, text, length);
+  write_line(text, length);
   dropped_reported_ = dropped;
 }
 
@@ -175,7 +182,7 @@ void LogSource::emit(LogLevel level, std::string_view event, Fields fields, std:
                         .suppressed = suppressed};
   if (logger.synchronous_.load(std::memory_order_relaxed)) {
     char text[kLineBytesMax];
-    write_all(logger.fd_, text, format_line(text, input));
+    logger.write_line(text, format_line(text, input));
     return;
   }
   Logger::Slot* slot = logger.claim();

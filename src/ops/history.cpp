@@ -250,6 +250,7 @@ std::size_t History::place_of(std::uint64_t series, std::int64_t minute) {
 
 void History::record(std::int64_t minute, const std::vector<Number>& numbers) {
   if (minute < 0) return;
+  const std::scoped_lock lock(mutex_);
   Row& row = rows_[place_of_minute(minute)];
   // Keep the values recorded earlier in this minute, including those of a node that has since gone down.
   if (std::exchange(row.minute, minute) != minute) row.values.clear();
@@ -266,10 +267,12 @@ void History::record(std::int64_t minute, const std::vector<Number>& numbers) {
 }
 
 bool History::has(std::int64_t minute) const {
+  const std::scoped_lock lock(mutex_);
   return minute >= 0 && rows_[place_of_minute(minute)].minute == minute;
 }
 
 std::vector<double> History::read(std::string_view name, std::int64_t minute, std::size_t count) const {
+  const std::scoped_lock lock(mutex_);
   std::vector<double> numbers(count, kUnknown);
   const auto known = std::ranges::find(series_, series_of(name));
   if (known == series_.end() || minute < 0) return numbers;
@@ -281,7 +284,29 @@ std::vector<double> History::read(std::string_view name, std::int64_t minute, st
   return numbers;
 }
 
+void History::record_recent(std::int64_t tick, const std::vector<Number>& numbers) {
+  const std::scoped_lock lock(mutex_);
+  for (const Number& number : numbers) recent_.record(tick, number.name, number.value);
+}
+
+std::vector<double> History::read_recent(std::string_view name, std::int64_t tick, std::size_t count) const {
+  const std::int64_t first_minute = tick / kTicksPerMinute;
+  const std::vector<double> minutes = read(name, first_minute, count / kTicksPerMinute + 2);
+  const std::scoped_lock lock(mutex_);
+  std::vector<double> values = recent_.read(name, tick, count);
+  const std::int64_t recent_minute = recent_.first_tick(name).value_or(INT64_MAX) / kTicksPerMinute;
+  for (std::size_t i = 0; i < count && tick / kTicksPerMinute < recent_minute; ++i, ++tick)
+    values[i] = minutes[static_cast<std::size_t>(tick / kTicksPerMinute - first_minute)];
+  return values;
+}
+
+std::vector<History::Mark> History::marks() const {
+  const std::scoped_lock lock(mutex_);
+  return marks_;
+}
+
 void History::mark(const Mark& mark) {
+  const std::scoped_lock lock(mutex_);
   marks_.push_back(mark);
   if (marks_.size() > kMarksMax) marks_.erase(marks_.begin());
   if (scribe_ != nullptr)

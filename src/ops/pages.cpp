@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <memory>
+#include <mutex>
 #include <utility>
 
 #include "esc/base/assert.h"
@@ -19,7 +20,7 @@ constexpr unsigned kOk = 200;
 constexpr unsigned kUnavailable = 503;
 constexpr std::int64_t kBehindSecondsMax = 1;
 
-// The node-wide metrics that no data core maintains. Only the HTTP server's thread uses this class.
+// The node-wide metrics that no data core maintains.
 class NodeMetrics {
  public:
   NodeMetrics(obs::Registry& registry, const NodeInfo& info)
@@ -36,6 +37,7 @@ class NodeMetrics {
   }
 
   [[nodiscard]] std::string text(NodeState state) {
+    const std::scoped_lock lock(mutex_);
     ready_.set(state == NodeState::ready ? 1 : 0);
     const io::DiskSpaces disks = io::measure_disks(info_.data_directory, info_.log_directory);
     show(info_.data_directory, disks.data);
@@ -73,6 +75,7 @@ class NodeMetrics {
         .set(static_cast<std::int64_t>(space.free_inodes));
   }
 
+  std::mutex mutex_;  // a debug bundle renders the metrics on another thread than a scrape
   obs::Registry& registry_;
   const NodeInfo info_;
   obs::Scope& scope_;

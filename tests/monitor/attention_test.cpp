@@ -22,12 +22,12 @@ ConsumerGroupFacts group_with(std::string state, const std::vector<std::int64_t>
   return group;
 }
 
-TEST(Attention, a_group_that_nobody_reads_for_is_bad_and_has_its_next_step) {
+TEST(Attention, an_idle_group_is_a_warning_with_a_harmless_next_step) {
   const auto need = evaluate_group("billing", group_with("Empty", {5000}, 3 * 60 * kAMinute), kLookedAt);
   ASSERT_TRUE(need);
-  EXPECT_EQ(need->level, Severity::bad);
+  EXPECT_EQ(need->level, Severity::warn);
   EXPECT_EQ(need->sentence, "Consumer group billing has no active members. Lag: 5,000 records (3 h).");
-  EXPECT_EQ(need->commands.back(), (std::vector<std::string>{"group", "delete", "billing"}));
+  EXPECT_EQ(need->commands.back(), (std::vector<std::string>{"group", "describe", "billing"}));
 }
 
 TEST(Attention, a_transaction_needs_somebody_after_five_minutes) {
@@ -40,7 +40,7 @@ TEST(Attention, a_transaction_needs_somebody_after_five_minutes) {
   EXPECT_EQ(need->sentence,
             "The transaction of -sink has been open for 7 min and blocks read_committed consumers of orders "
             "and other topics.");
-  EXPECT_EQ(need->commands.back(), (std::vector<std::string>{"transaction", "abort", "--", "-sink"}));
+  EXPECT_EQ(need->commands.back(), (std::vector<std::string>{"transaction", "describe", "--", "-sink"}));
   open.state = "PrepareCommit";
   EXPECT_EQ(evaluate_transaction(open, kLookedAt + 7 * kAMinute)->commands.back().front(), "cluster")
       << "what is decided cannot be aborted";
@@ -95,6 +95,42 @@ TEST(Attention, a_group_is_behind_on_topics_that_are_named) {
   ASSERT_EQ(need->topics.size(), 2u) << "there is nothing to read in stock";
   EXPECT_EQ(need->topics[0].first, "orders");
   EXPECT_EQ(need->topics[0].second.lag_events, 11);
+}
+
+TEST(Attention, a_group_that_stays_at_an_open_transaction_names_it) {
+  auto partition = lag_in("orders", 2, 5);
+  partition.committed_offset = 40;
+  partition.blocking_producer_id = 7;
+  const wire::GroupLagResponse lag{.partitions = {&partition, 1}};
+  ConsumerGroupFacts group{.state = "Stable", .muted = true};
+  group.take_lag(lag, nullptr, kLookedAt - kAMinute);
+  group.take_lag(lag, nullptr, kLookedAt);
+  const auto need = evaluate_group("billing", group, kLookedAt, {{7, {.id = "checkout"}}});
+  ASSERT_TRUE(need);
+  EXPECT_EQ(
+      need->sentence,
+      "Consumer group billing is waiting for the open transaction of checkout in partition 2 of orders.");
+  EXPECT_FALSE(need->muted) << "a mute applies only while the consumer group is idle";
+  EXPECT_EQ(evaluate_group("billing", group, kLookedAt)->transactional_id, "");
+  partition.committed_offset = 41;
+  group.take_lag(lag, nullptr, kLookedAt);
+  EXPECT_FALSE(evaluate_group("billing", group, kLookedAt)) << "it has reached the next transaction";
+}
+
+TEST(Attention, cluster_problems_come_first_and_idle_groups_share_a_line) {
+  std::vector<AttentionItem> items;
+  for (const int lag : {400, 900})
+    items.push_back(*evaluate_group("g", group_with("Empty", {lag}, 60 * kAMinute), kLookedAt));
+  items.push_back({.level = Severity::bad, .kind = "transaction_open"});
+  items.push_back(from_health("node 3 is unreachable", Severity::warn));
+  items.push_back(from_health("Raft group 1 has no leader", Severity::bad));
+  sort_by_urgency(items);
+  EXPECT_EQ(items[0].sentence, "Raft group 1 has no leader.");
+  EXPECT_EQ(items[1].sentence, "Node 3 is unreachable.");
+  EXPECT_EQ(items[3].lag_events, 900);
+  EXPECT_EQ(summarize_similar(std::span(items).first(2)), "");
+  EXPECT_EQ(summarize_similar(std::span(items).last(2)),
+            "2 consumer groups have no active members. Total lag: 1,300 records.");
 }
 
 TEST(Attention, partitions_that_no_member_has_are_named) {

@@ -11,6 +11,8 @@
 #include <thread>
 #include <vector>
 
+#include "esc/obs/recent_log.h"
+
 namespace esc::obs {
 namespace {
 
@@ -57,6 +59,24 @@ TEST(Log, has_lines_that_no_level_keeps_back) {
   logger.source("core0").always("audit", {{"act", "login"}});
   EXPECT_EQ(count_lines(sink.text()), 1u);
   EXPECT_NE(sink.text().find("audit act=login"), std::string::npos) << sink.text();
+}
+
+TEST(Log, keeps_its_newest_lines_in_bounded_memory) {
+  const Sink sink;
+  RecentLog recent;
+  LoggerOptions keeping = options(sink);
+  keeping.recent = &recent;
+  Logger logger(keeping);
+  logger.source("main").info("first");
+  EXPECT_EQ(recent.text(), sink.text());
+  logger.set_synchronous(false);
+  for (int i = 0; i < 2000; ++i) {
+    logger.source("core0").info("later", {{"i", i}, {"text", std::string(150, 'x')}});
+    logger.drain();
+  }
+  EXPECT_LE(recent.text().size(), RecentLog::kBytesMax);
+  EXPECT_GT(recent.text().size(), RecentLog::kBytesMax - 1000);
+  EXPECT_TRUE(sink.text().ends_with("\n" + recent.text()));
 }
 
 TEST(Log, writes_text_lines_with_event_and_fields) {

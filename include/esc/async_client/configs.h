@@ -1,4 +1,4 @@
-// Reads and changes the settings of topics and brokers.
+// Reads and changes the settings of topics, brokers and consumer groups.
 #pragma once
 
 #include <optional>
@@ -12,13 +12,14 @@
 
 namespace esc::async_client {
 
-// The resource that settings belong to: a topic, one broker or all brokers.
+// The resource that settings belong to: a topic, a consumer group, one broker or all brokers.
 struct ConfigOwner {
   static constexpr std::int8_t kTopic = 2;  // Kafka's resource type codes
   static constexpr std::int8_t kBroker = 4;
+  static constexpr std::int8_t kGroup = 32;
 
   std::int8_t type = kTopic;
-  std::string name{};      // the topic name or broker id; empty for all brokers
+  std::string name{};      // the topic, consumer group or broker id; empty for all brokers
   std::int32_t node = -1;  // the node that must receive the request; -1 for any node
 
   [[nodiscard]] static ConfigOwner topic(std::string name) {

@@ -26,11 +26,11 @@
 
 namespace esc::async_client {
 
-// The destination of a request: any node, a specific node, a partition leader or a group coordinator.
+// The destination of a request: any node, a specific node, a partition leader or a coordinator.
 struct Place {
-  enum class Kind : std::uint8_t { any, node, leader, coordinator };
+  enum class Kind : std::uint8_t { any, node, leader, coordinator, transaction_coordinator };
   Kind kind = Kind::any;
-  std::string name{};       // the topic or consumer group; also used in error messages
+  std::string name{};       // the topic, consumer group or transactional id; also used in error messages
   std::int32_t number = 0;  // the partition index or node id
   std::string address{};    // the node's address; empty to look it up in the metadata
   // True if the request is not idempotent. A retry of such a request can fail just because an earlier attempt
@@ -53,6 +53,9 @@ struct Place {
   }
   [[nodiscard]] static Place coordinator(std::string_view group) {
     return {.kind = Kind::coordinator, .name = std::string(group)};
+  }
+  [[nodiscard]] static Place transaction_coordinator(std::string_view id) {
+    return {.kind = Kind::transaction_coordinator, .name = std::string(id)};
   }
 };
 

@@ -33,9 +33,13 @@ struct Size {
 [[nodiscard]] Task<Outcome<std::map<PartitionRef, Size>>> sizes_of(Kafka& kafka,
                                                                    const std::vector<std::string>& topics);
 
+struct TopicGrowth {
+  client::GrowthEstimate estimate;
+  bool partial = true;  // no record is an hour old, so the estimate may cover only the records so far
+};
 // Estimates the growth of each topic in `sizes`, which is a result of sizes_of(). A topic is omitted if the
 // leader of one of its partitions does not respond.
-[[nodiscard]] Task<Outcome<std::map<std::string, client::GrowthEstimate>>> growth_of(
+[[nodiscard]] Task<Outcome<std::map<std::string, TopicGrowth>>> growth_of(
     Kafka& kafka, const std::map<PartitionRef, Size>& sizes);
 
 }  // namespace esc::async_client

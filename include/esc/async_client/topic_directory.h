@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "esc/async_client/changes.h"
@@ -15,6 +16,11 @@
 #include "esc/async_client/names.h"
 
 namespace esc::async_client {
+
+// Returns true for the topics that esctl and the console hide by default.
+[[nodiscard]] inline bool has_internal_name(std::string_view topic) {
+  return topic.starts_with("__");
+}
 
 struct TopicRow {
   std::string name;
@@ -45,6 +51,9 @@ class TopicWalk {
 struct TopicRows {
   std::vector<TopicRow> rows;  // sorted by name
   std::int64_t partitions = 0;
+  // The topics with internal names, which `rows` and `partitions` include.
+  std::int64_t internal_topics = 0;
+  std::int64_t internal_partitions = 0;
   std::chrono::steady_clock::time_point at;  // when the list was requested
 };
 

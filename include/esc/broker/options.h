@@ -25,6 +25,7 @@ class HttpUsage;
 
 namespace esc::broker {
 
+class ProcessInspector;
 class TokenValidator;
 
 // Deliberate bugs that the simulator injects to verify that its checkers detect them. They are never enabled
@@ -134,7 +135,8 @@ struct BrokerOptions {
   std::uint64_t fetch_session_bytes = 16 * kMiB;
   // The maximum number of connections per core, or 0 if it is unknown. The event loop enforces this limit.
   std::uint64_t connections_max = 0;
-  obs::HttpUsage* http_usage = nullptr;  // null if this core does not report the HTTP limits
+  obs::HttpUsage* http_usage = nullptr;         // null if this core does not report the HTTP limits
+  const ProcessInspector* inspector = nullptr;  // null in the simulator
   std::uint32_t topics_max = 10'000;
   std::uint32_t partitions_max = 100'000;
   std::uint64_t request_pool_bytes = 16 * kMiB;

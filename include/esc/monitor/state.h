@@ -50,7 +50,9 @@ class State {
   using Clock = std::chrono::steady_clock;
   struct Node {
     std::int32_t id = 0;
-    std::string address;  // the node's Kafka address
+    std::string address;       // the node's Kafka address
+    std::string peer_address;  // empty for a standalone node
+    std::string rack;
     bool leaving = false;
     client::Reply<wire::NodeStatusResponse> status;  // empty if the node did not respond
     std::int64_t heard_ms = 0;                       // when the node responded

@@ -23,10 +23,12 @@
 #include "esc/async_client/groups.h"
 #include "esc/async_client/kafka.h"
 #include "esc/async_client/sizes.h"
-#include "esc/client/growth.h"
+#include "esc/base/wall_clock.h"
+#include "esc/monitor/load_meter.h"
 #include "esc/monitor/local_node.h"
 #include "esc/monitor/names.h"
 #include "esc/monitor/permissions.h"
+#include "esc/monitor/series.h"
 #include "esc/monitor/state.h"
 #include "esc/ops/history.h"
 
@@ -38,7 +40,9 @@ struct TopicFacts {
   std::int64_t end = 0;                        // the sum of the partitions' end offsets
   std::int64_t bytes = -1;                     // the size on one node; -1 if unknown
   double events_per_second = -1;
-  std::optional<client::GrowthEstimate> growth{};
+  std::int64_t abort_markers = 0;
+  std::optional<std::chrono::steady_clock::time_point> grew_at{};  // when `end` last increased
+  std::optional<async_client::TopicGrowth> growth{};
   std::chrono::steady_clock::time_point growth_at{};  // when `growth` was estimated
   std::map<std::int32_t, std::int64_t> partition_bytes{};
 
@@ -52,7 +56,17 @@ struct TopicFigures {
   double events_per_second = -1;
   std::int64_t bytes = -1;
   double bytes_per_day = -1;
+  bool growth_partial = false;  // see async_client::TopicGrowth
+  std::int64_t abort_markers = 0;
   const std::map<std::int32_t, std::int64_t>* partition_bytes = nullptr;  // valid until the next co_await
+};
+
+// A partition in which a consumer group's position is the first offset of an open transaction.
+struct BlockedPartition {
+  std::int32_t partition = 0;
+  std::int64_t offset = 0;
+  std::int64_t producer_id = -1;
+  WallMs since = 0;  // when this node first observed it
 };
 
 // The lag of a consumer group on one topic.
@@ -61,7 +75,8 @@ struct TopicLag {
   std::int64_t lag_ms = -1;  // the maximum over the partitions; -1 if unknown
   // The partitions that have lag but are not assigned to any member, although the consumer group is active.
   std::vector<std::int32_t> unread{};
-  std::int64_t unread_ms = -1;  // the maximum lag over the `unread` partitions
+  std::int64_t unread_ms = -1;                // the maximum lag over the `unread` partitions
+  std::optional<BlockedPartition> blocked{};  // the partition that has been blocked for the longest time
 };
 
 struct ConsumerGroupFacts {
@@ -81,11 +96,13 @@ struct ConsumerGroupFacts {
   // therefore shown only to callers that may describe all topics. The field is reset to nullopt when
   // take_lag() or retain_topics() removes a topic.
   std::optional<WallMs> same_topics_since{};
+  bool muted = false;
 
   [[nodiscard]] bool has_members() const { return state != "Empty" && state != "Dead"; }
   // Replaces the stored lag values with those in `lag`. `group` provides the current assignment of partitions
   // to members. If `group` is null, the assignment is assumed to be unchanged.
-  void take_lag(const wire::GroupLagResponse& lag, const async_client::DescribedGroup* group);
+  void take_lag(const wire::GroupLagResponse& lag, const async_client::DescribedGroup* group,
+                WallMs now = wall_ms());
   // Removes all topics that are not in `visible`, and all values that would reveal the lag on them.
   void retain_topics(const std::set<std::string>& visible);
 };
@@ -105,6 +122,9 @@ class Survey {
   [[nodiscard]] std::optional<ConsumerGroupFacts> group(const std::string& name,
                                                         const Permissions& permissions) const;
   [[nodiscard]] std::map<std::string, ConsumerGroupFacts> groups(const Permissions& permissions) const;
+  // Shows a change of wire::kMutedSetting immediately, instead of after the next measurement.
+  void note_muted(const std::string& name, bool muted);
+  [[nodiscard]] const LoadMeter& load() const { return load_; }
   // Returns true if the last check found a transaction that was open for longer than kLongTransactionMs.
   [[nodiscard]] bool has_long_transactions() const { return has_long_transactions_; }
   // Returns the ids of all nodes, including those that do not respond.
@@ -122,25 +142,9 @@ class Survey {
   // kOfAllMinutes.
   void take_over(std::string_view history);
 
-  // The kinds of History::Mark: a leader was elected, a node stopped responding, or a node returned.
-  static constexpr std::int32_t kElection = 1;
-  static constexpr std::int32_t kLost = 2;
-  static constexpr std::int32_t kBack = 3;
-  // These functions return the name under which the history stores the measurement `what`.
-  [[nodiscard]] static std::string of_node(std::int32_t node, std::string_view what);
-  [[nodiscard]] static std::string of_group(std::string_view group, std::string_view what);
-  [[nodiscard]] static std::string of_topic(std::string_view topic, std::string_view what);
-
  private:
   using Clock = std::chrono::steady_clock;
   using Numbers = std::vector<ops::History::Number>;
-  // The values of the counters at the start of a minute.
-  struct Begin {
-    std::int64_t minute = -1;
-    Clock::time_point at{};
-    std::int64_t records = -1;
-    std::map<std::int32_t, std::vector<std::int64_t>> waits{};  // latency buckets by node
-  };
 
   Task<void> watch_nodes();
   // Adds a chart annotation (History::Mark) for each new leader and each node that went down or came back.
@@ -148,10 +152,10 @@ class Survey {
   // Adds the mark unless the history has one for the same change within a few seconds. The times need not be
   // equal, because take_over() imports marks that another node observed slightly earlier or later.
   void note(const ops::History::Mark& mark);
-  void record(const std::vector<State::RaftGroup>& groups);
-  void add_nodes(const std::vector<State::RaftGroup>& groups, Numbers& numbers) const;
-  void add_groups(Numbers& numbers) const;
-  void add_topics(Numbers& numbers) const;
+  void record();
+  void add_nodes(std::vector<Measurement>& measured) const;
+  void add_groups(std::vector<Measurement>& measured) const;
+  void add_topics(std::vector<Measurement>& measured) const;
 
   Task<void> watch_groups();
   [[nodiscard]] Task<Outcome<void>> measure_groups();
@@ -161,12 +165,16 @@ class Survey {
   [[nodiscard]] Task<Outcome<std::int64_t>> measure_topics();
   Task<void> measure_growth(std::map<async_client::PartitionRef, async_client::Size> sizes);
   [[nodiscard]] Task<Outcome<void>> measure_bytes();
+  Task<void> count_abort_markers();
 
   Kafka& nodes_;  // a client with the node's own identity
   const std::shared_ptr<ops::History> history_;
   State state_;
-  Begin begin_;
-  bool caught_up_ = false;  // true after take_over() has succeeded
+  LoadMeter load_;
+  std::int64_t tick_ = -1;                             // the tick of the last poll
+  std::map<std::string, Clock::time_point> muted_at_;  // the recent calls of note_muted()
+  bool caught_up_ = false;                             // true after take_over() has succeeded
+  bool groups_measured_ = false;  // false if the last measurement failed, so that the lag is out of date
   bool has_long_transactions_ = false;
   Clock::time_point asked_others_{};                        // when has_gaps() last returned true
   std::map<std::int32_t, bool> responded_;                  // whether each node responded last time

@@ -56,6 +56,8 @@ class Field {
 };
 using Fields = std::initializer_list<Field>;
 
+class RecentLog;
+
 struct LoggerOptions {
   LogLevel level = LogLevel::info;
   LogFormat format = LogFormat::text;
@@ -64,6 +66,7 @@ struct LoggerOptions {
   bool synchronous = true;         // the server switches to asynchronous mode before the data cores start
   // Nanoseconds since the epoch. Replaceable, so that simulated code can log in simulated time.
   Nanos (*wall_nanos)() = nullptr;  // null selects CLOCK_REALTIME
+  RecentLog* recent = nullptr;      // gets a copy of each line; outlives the Logger
 };
 
 class Logger;
@@ -131,11 +134,13 @@ class Logger {
 
   [[nodiscard]] Nanos now() const { return wall_nanos_(); }
   [[nodiscard]] Slot* claim();
+  void write_line(const char* text, std::size_t length);
   void write_dropped_note();
 
   std::atomic<LogLevel> level_;
   const LogFormat format_;
   const int fd_;
+  RecentLog* const recent_;
   Nanos (*const wall_nanos_)();
   std::atomic<bool> synchronous_;
   std::atomic_flag draining_ = ATOMIC_FLAG_INIT;

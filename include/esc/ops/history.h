@@ -1,21 +1,25 @@
 // A small time series store for the console's charts. It keeps one value per series and minute for 24 hours,
-// in a file that survives restarts. docs/formats/history.md describes the format.
+// in a file that survives restarts. docs/formats/history.md describes the format. It also keeps the last hour
+// at a finer step, in memory.
 //
 // The store holds up to kSeriesMax series, with names of any length. The slot of a series is reused after a
 // day without values.
 //
-// Threading: single owner. A background thread writes the file, so a stalled disk does not block the caller.
+// Threading: any thread except a data core, under a mutex. A background thread writes the file, so a stalled
+// disk does not block the caller.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "esc/base/result.h"
 #include "esc/base/units.h"
+#include "esc/ops/recent_history.h"
 
 namespace esc::ops {
 
@@ -25,6 +29,7 @@ class History {
   static constexpr std::size_t kSeriesMax = 1024;
   static constexpr std::size_t kMarksMax = 512;
   static constexpr std::int64_t kMinuteMs = 60'000;
+  static constexpr std::int64_t kTicksPerMinute = kMinuteMs / RecentHistory::kTickMs;
 
   // Creates a history that is kept only in memory.
   History();
@@ -47,6 +52,12 @@ class History {
   // Returns `count` values of a series, starting at `minute`. Missing values are NaN.
   [[nodiscard]] std::vector<double> read(std::string_view name, std::int64_t minute, std::size_t count) const;
 
+  // These two functions count in ticks (see RecentHistory). Before a series has values for ticks, as after a
+  // restart, each tick has the value of its minute.
+  void record_recent(std::int64_t tick, const std::vector<Number>& numbers);
+  [[nodiscard]] std::vector<double> read_recent(std::string_view name, std::int64_t tick,
+                                                std::size_t count) const;
+
   // An annotation on the charts, such as a leader change. The caller defines the meaning of the fields.
   struct Mark {
     WallMs at = 0;
@@ -58,7 +69,7 @@ class History {
   };
   void mark(const Mark& mark);
   // Returns the most recent marks (at most kMarksMax), oldest first.
-  [[nodiscard]] const std::vector<Mark>& marks() const { return marks_; }
+  [[nodiscard]] std::vector<Mark> marks() const;
 
  private:
   class BackgroundWriter;  // writes the file on the background thread
@@ -71,6 +82,8 @@ class History {
   // Finds or allocates the slot of a series. Returns kSeriesMax if all slots are in use.
   [[nodiscard]] std::size_t place_of(std::uint64_t series, std::int64_t minute);
 
+  mutable std::mutex mutex_;
+  RecentHistory recent_;
   std::vector<std::uint64_t> series_;  // the hash of each slot's name, or 0 for a free slot
   std::vector<std::int64_t> last_;     // the latest minute with a value, for each slot
   std::vector<Row> rows_;              // a ring buffer indexed by minute

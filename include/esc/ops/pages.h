@@ -1,6 +1,6 @@
 // The monitoring endpoints of a node: /metrics, /livez and /readyz.
 //
-// Threading: the responses are generated on the HttpServer's thread, without any lock that could block the
+// Threading: any housekeeping thread may generate a response, without any lock that could block the
 // threads that serve Kafka clients. The registry and everything that `state` refers to must outlive the
 // server.
 #pragma once

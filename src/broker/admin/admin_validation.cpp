@@ -12,6 +12,7 @@
 #include "../settings/topic_keys.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
+#include "esc/wire/api/group_lag.h"
 #include "user_change.h"
 
 namespace esc::broker {
@@ -275,6 +276,11 @@ Validated Validator::operator()(const ConfigureOwner& admin_request) const {
       of_group ? change_group_settings(context.options(), before, wanted.changes, wanted.replaces_all)
                : change_node_settings(context.file_options(), before, wanted.changes, wanted.replaces_all);
   if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
+  if (find_setting(*changed, wire::kMutedSetting) != nullptr && context.cluster().level() < FeatureLevel(4)) {
+    return rejected(wire::ErrorCode::invalid_config,
+                    "muting a consumer group needs feature level 4: upgrade all nodes, then run esctl "
+                    "cluster upgrade --finalize");
+  }
   for (const std::string_view key : {kAuthorizationKey, kCutOffKey}) {
     const std::string* const now = find_setting(*changed, key);
     const std::string* const then = find_setting(before, key);

@@ -11,6 +11,7 @@
 #include "../groups/lag_survey.h"
 #include "../handlers.h"
 #include "../requests/respond.h"
+#include "../settings/node_settings.h"
 
 namespace esc::broker {
 namespace {
@@ -46,12 +47,16 @@ void LagResponse::done() {
     partitions[i].log_end_offset = item.log_end.value();
     partitions[i].lag_events = item.lag_events;
     partitions[i].lag_ms = item.lag_ms;
+    partitions[i].blocking_producer_id = item.blocking_producer;
   }
   Response response;
   response.error_code = code;
   response.generation_id = view.generation;
   response.group_state = to_string(view.phase);
   response.partitions = partitions;
+  response.muted =
+      code == wire::ErrorCode::none &&
+      is_muted(broker.context().cluster().catalog().settings_of({.type = kResourceGroup, .name = view.id}));
   broker.request_manager().respond(*request, response);
 }
 

@@ -2,9 +2,6 @@
 // node.
 #include "esc/wire/api/describe_clients.h"
 
-#include <algorithm>
-#include <vector>
-
 #include "../core/every_core.h"
 #include "../handlers.h"
 #include "../requests/clients.h"
@@ -17,22 +14,10 @@ void handle_describe_clients(Broker& broker, Request& request) {
   ask_every_core(
       broker.context().router(), [](Broker& target) { return target.clients().history(); },
       [&broker, &request](const auto& cores) {
-        using Listed = wire::DescribeClientsResponse::Client;
         ClientHistory all;
         for (const auto& core : cores) all.add(core.answer);
         const Nanos now = broker.context().env().clock.now();
-        std::vector<Listed> listed;
-        for (const auto& [key, use] : all.entries()) {
-          listed.push_back({.host = key.host,
-                            .client_id = key.labels.client_id,
-                            .software_name = key.labels.software_name,
-                            .software_version = key.labels.software_version,
-                            .principal = key.principal,
-                            .open_connections = static_cast<std::int64_t>(use.open),
-                            .closed_connections = static_cast<std::int64_t>(use.closed),
-                            .idle_ms = std::max<Nanos>(now - use.last_active, 0) / kMillisecond});
-        }
-        std::ranges::stable_sort(listed, {}, &Listed::idle_ms);
+        const auto listed = all.listed(now);
         wire::DescribeClientsResponse response;
         response.uptime_ms = (now - broker.context().started_at()) / kMillisecond;
         response.clients = listed;

@@ -13,6 +13,7 @@
 #include "../settings/node_settings.h"
 #include "../settings/topic_keys.h"
 #include "esc/base/setting_aliases.h"
+#include "esc/wire/api/group_lag.h"
 #include "esc/wire/api/list_config_resources.h"
 #include "shown_settings.h"
 
@@ -59,8 +60,6 @@ void add_standard_names(std::vector<Setting>& settings);
 void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
             DescribedResource& described);
 std::vector<Setting> settings_of_group(const BrokerOptions& options, const replica::Settings& own);
-std::vector<Setting> settings_of_node(const CoreContext& context, bool own);
-void add_fixed(std::vector<Setting>& all, const FileSetting& of_file);
 
 }  // namespace
 
@@ -225,65 +224,14 @@ std::vector<Setting> settings_of_group(const BrokerOptions& options, const repli
                      std::to_string(options.groups_options.consumer_times.*key.field),
                      std::to_string(built_in.*key.field));
   }
+  Setting& muted = all.emplace_back();
+  muted.key = wire::kMutedSetting;
+  muted.type = ConfigType::boolean;
+  muted.documentation = "Whether the console hides its warning while the consumer group has no members";
+  if (const std::string* const value = find_setting(own, muted.key))
+    muted.layers.push_back({std::string(muted.key), *value, Source::group});
+  muted.add_file(muted.key, "false", "false");
   return all;
-}
-
-// Returns this node's settings if `own` is true, and otherwise the cluster-wide ones. Topic defaults appear
-// under Kafka's broker setting names.
-std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
-  TopicOverrides of_new_topics;
-  adopt_new_defaults(of_new_topics);
-  std::vector<Setting> all;
-  const TopicSettings& defaults = context.cluster().defaults();
-  for (Setting& setting : settings_of_topic(context, resolve(defaults, of_new_topics), of_new_topics, own)) {
-    const std::string_view name = find_topic_key(setting.key)->node_name;
-    if (name.empty()) continue;
-    setting.key = name;
-    all.push_back(std::move(setting));
-  }
-  const BrokerOptions built_in;
-  for (const NodeKey& key : node_keys()) {
-    Setting& setting = all.emplace_back();
-    setting.key = key.name;
-    setting.type = key.type;
-    setting.documentation = key.documentation;
-    add_dynamic_layers(context, key.name, own, setting);
-    setting.add_file(key.name, value_of(key, context.file_options()), value_of(key, built_in));
-    if (!check_against_file(context.file_options(), key.name, setting.layers.front().value))
-      std::ranges::stable_partition(setting.layers,
-                                    [](const auto& each) { return each.source == Source::file; });
-  }
-  for (const std::string_view throttle : throttle_keys()) {
-    Setting setting{.key = throttle, .type = ConfigType::int64, .documentation = "No effect"};
-    add_dynamic_layers(context, throttle, own, setting);
-    if (!setting.layers.empty()) all.push_back(std::move(setting));
-  }
-  const std::string replicas = std::to_string(context.replication_factor());
-  add_fixed(all, {.key = "default.replication.factor",
-                  .value = replicas,
-                  .unless_set = replicas,
-                  .type = ConfigType::int32,
-                  .meaning = "Replication factor of new topics"});
-  add_fixed(all, {.key = "node.id",
-                  .value = std::to_string(context.options().node.value()),
-                  .unless_set = {},
-                  .type = ConfigType::int32,
-                  .meaning = "Id of this node"});
-  for (const FileSetting& of_file : context.options().file_settings) {
-    if (!is_shown_by_kafkas_name(of_file.key) && of_file.key != "node.id") add_fixed(all, of_file);
-  }
-  std::ranges::sort(all, {}, &Setting::key);
-  return all;
-}
-
-void add_fixed(std::vector<Setting>& all, const FileSetting& of_file) {
-  Setting& setting = all.emplace_back();
-  setting.key = of_file.key;
-  setting.type = of_file.type;
-  setting.read_only = true;
-  setting.secret = of_file.secret;
-  setting.documentation = of_file.meaning;
-  setting.add_file(of_file.key, of_file.value, of_file.unless_set);
 }
 
 }  // namespace

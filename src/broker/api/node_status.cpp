@@ -16,8 +16,10 @@
 #include "../core/every_core.h"
 #include "../handlers.h"
 #include "../requests/respond.h"
+#include "esc/broker/process_inspector.h"
 #include "esc/io/disk_report.h"
 #include "esc/obs/short_histogram.h"
+#include "status_sections.h"
 
 namespace esc::broker {
 namespace {
@@ -42,15 +44,21 @@ struct Pace {
   obs::ShortHistogram waits{};
   std::int64_t datagram_links = 0;
   std::vector<LimitUse> limits{};
+  std::uint64_t produced_records = 0;
+  std::uint64_t produced_bytes = 0;
+  std::uint64_t fetched_bytes = 0;
+  std::vector<StatusResponse::Core> cores{};
 };
 
 bool is_still_authorized(Broker& broker, Request& request, Index authorization_known);
-void report_status(Broker& broker, Request& request, CanaryOutcomes canaries);
+void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, SharedSections sections);
+void collect_and_report(Broker& broker, Request& request, CanaryOutcomes canaries, std::int32_t sections);
 void describe_canaries(const CanaryOutcomes& canaries, std::span<StatusResponse::Group> groups);
 void describe_topics(ClusterView& cluster, std::span<StatusResponse::Group> groups, StatusResponse& response);
 Pace measure(CoreContext& context);
 void describe_pace(const Pace& total, StatusResponse& response);
-void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total);
+void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total,
+             const StatusSections& sections);
 std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& disk,
                            std::span<StatusResponse::Disk> out);
 void describe_groups(Broker& broker, const StatusRoom& room);
@@ -87,7 +95,8 @@ std::string_view visible_subject(const Access& access, std::string_view subject)
 void handle_node_status(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::NodeStatusRequest>(request);
   if (asked == nullptr) return;
-  if (asked->canary_groups.empty()) return report_status(broker, request, {});
+  const std::int32_t sections = asked->sections;
+  if (asked->canary_groups.empty()) return collect_and_report(broker, request, {}, sections);
   CanaryOutcomes wanted(broker.context().options().groups);
   for (const std::int32_t group : asked->canary_groups) {
     if (group >= 0 && static_cast<std::size_t>(group) < wanted.size())
@@ -97,9 +106,9 @@ void handle_node_status(Broker& broker, Request& request) {
   broker.request_manager().release_frame(request);  // the wait may be long
   const Index authorization_known = broker.context().cluster().authorization_changed_at();
   commit_canaries(broker.context().router(), std::move(wanted), time_limit,
-                  [&broker, &request, authorization_known](CanaryOutcomes outcomes) {
+                  [&broker, &request, authorization_known, sections](CanaryOutcomes outcomes) {
                     if (is_still_authorized(broker, request, authorization_known))
-                      report_status(broker, request, std::move(outcomes));
+                      collect_and_report(broker, request, std::move(outcomes), sections);
                   });
 }
 
@@ -117,7 +126,17 @@ bool is_still_authorized(Broker& broker, Request& request, Index authorization_k
   return false;
 }
 
-void report_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
+void collect_and_report(Broker& broker, Request& request, CanaryOutcomes canaries, std::int32_t sections) {
+  const Index authorization_known = broker.context().cluster().authorization_changed_at();
+  collect_sections(
+      broker, request, sections,
+      [&broker, &request, authorization_known, canaries = std::move(canaries)](SharedSections collected) {
+        if (collected->requested == 0 || is_still_authorized(broker, request, authorization_known))
+          report_status(broker, request, canaries, std::move(collected));
+      });
+}
+
+void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, SharedSections sections) {
   const std::size_t groups = broker.context().options().groups;
   const StatusRoom room{.groups = request.memory.allocate<StatusResponse::Group>(groups),
                         .peers = request.memory.allocate<StatusResponse::Peer>(groups * raft::kPeersMax),
@@ -132,7 +151,8 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
         describe_groups(target, room);
         return measure(target.context());
       },
-      [&broker, &request, room, canaries = std::move(canaries)](const auto& cores) {
+      [&broker, &request, room, canaries = std::move(canaries),
+       sections = std::move(sections)](const auto& cores) {
         Pace total;
         for (const auto& core : cores) {
           total.disk.direct_writes += core.answer.disk.direct_writes;
@@ -140,12 +160,16 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries) {
           total.disk.space = core.answer.disk.space;  // all cores use the same disks
           total.datagram_links += core.answer.datagram_links;
           total.limits.insert(total.limits.end(), core.answer.limits.begin(), core.answer.limits.end());
+          total.produced_records += core.answer.produced_records;
+          total.produced_bytes += core.answer.produced_bytes;
+          total.fetched_bytes += core.answer.fetched_bytes;
+          total.cores.push_back(core.answer.cores.front());
           total.produces += core.answer.produces;
           total.produce_ns += core.answer.produce_ns;
           std::ranges::transform(core.answer.waits, total.waits, total.waits.begin(), std::plus());
         }
         describe_canaries(canaries, room.groups);
-        respond(broker, request, room.groups, total);
+        respond(broker, request, room.groups, total, *sections);
       });
 }
 
@@ -174,7 +198,14 @@ Pace measure(CoreContext& context) {
             .produces = produces.count(),
             .produce_ns = produces.sum(),
             .datagram_links = context.metrics().datagram_open_links.value(),
-            .limits = context.limits().near()};
+            .limits = context.limits().near(),
+            .produced_records = context.metrics().produced_records.value(),
+            .produced_bytes = context.metrics().produced_bytes.value(),
+            .fetched_bytes = context.metrics().fetched_bytes.value()};
+  StatusResponse::Core& core = pace.cores.emplace_back();
+  if (const ProcessInspector* const inspector = context.options().inspector)
+    core = inspector->describe_core(context.router().self());
+  core.connections = context.metrics().connections.value();
   obs::add_to(pace.waits, produces);
   return pace;
 }
@@ -186,11 +217,16 @@ void describe_pace(const Pace& total, StatusResponse& response) {
   response.produces = static_cast<std::int64_t>(total.produces);
   response.produce_us = total.produce_ns / kMicrosecond;
   response.produce_waits = total.waits;
+  response.produced_records = static_cast<std::int64_t>(total.produced_records);
+  response.produced_bytes = static_cast<std::int64_t>(total.produced_bytes);
+  response.fetched_bytes = static_cast<std::int64_t>(total.fetched_bytes);
+  response.core_usage = total.cores;
   response.disk_bytes = static_cast<std::int64_t>(total.disk.space.data.total_bytes);
   response.disk_free_bytes = static_cast<std::int64_t>(total.disk.space.data.free_bytes);
 }
 
-void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total) {
+void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total,
+             const StatusSections& sections) {
   const BrokerOptions& options = broker.context().options();
   StatusResponse response;
   response.node_id = to_wire(options.node);
@@ -233,7 +269,8 @@ void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> 
                       .rejected = visible_subject(access, use.rejected)});
   }
   response.limits = limits;
-  broker.request_manager().respond(request, response);
+  if (options.inspector != nullptr) options.inspector->describe_process(response);
+  respond_with_sections(broker, request, response, sections);
 }
 
 std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& disk,

@@ -1,9 +1,24 @@
 #include "shown_settings.h"
 
+#include <algorithm>
+
 #include "../settings/node_settings.h"
 #include "../settings/topic_keys.h"
 
 namespace esc::broker {
+namespace {
+
+void add_fixed(std::vector<Setting>& all, const FileSetting& of_file) {
+  Setting& setting = all.emplace_back();
+  setting.key = of_file.key;
+  setting.type = of_file.type;
+  setting.read_only = true;
+  setting.secret = of_file.secret;
+  setting.documentation = of_file.meaning;
+  setting.add_file(of_file.key, of_file.value, of_file.unless_set);
+}
+
+}  // namespace
 
 std::vector<Setting> settings_of_topic(const CoreContext& context, const TopicSettings& settings,
                                        const TopicOverrides& overrides, bool own) {
@@ -26,6 +41,52 @@ std::vector<Setting> settings_of_topic(const CoreContext& context, const TopicSe
     setting.add_file(now[i].node_key.empty() ? now[i].key : now[i].node_key, of_file[i].value,
                      unless_set[i].value);
   }
+  return all;
+}
+
+std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
+  TopicOverrides of_new_topics;
+  adopt_new_defaults(of_new_topics);
+  std::vector<Setting> all;
+  const TopicSettings& defaults = context.cluster().defaults();
+  for (Setting& setting : settings_of_topic(context, resolve(defaults, of_new_topics), of_new_topics, own)) {
+    const std::string_view name = find_topic_key(setting.key)->node_name;
+    if (name.empty()) continue;
+    setting.key = name;
+    all.push_back(std::move(setting));
+  }
+  const BrokerOptions built_in;
+  for (const NodeKey& key : node_keys()) {
+    Setting& setting = all.emplace_back();
+    setting.key = key.name;
+    setting.type = key.type;
+    setting.documentation = key.documentation;
+    add_dynamic_layers(context, key.name, own, setting);
+    setting.add_file(key.name, value_of(key, context.file_options()), value_of(key, built_in));
+    if (!check_against_file(context.file_options(), key.name, setting.layers.front().value))
+      std::ranges::stable_partition(setting.layers,
+                                    [](const auto& each) { return each.source == Source::file; });
+  }
+  for (const std::string_view throttle : throttle_keys()) {
+    Setting setting{.key = throttle, .type = ConfigType::int64, .documentation = "No effect"};
+    add_dynamic_layers(context, throttle, own, setting);
+    if (!setting.layers.empty()) all.push_back(std::move(setting));
+  }
+  const std::string replicas = std::to_string(context.replication_factor());
+  add_fixed(all, {.key = "default.replication.factor",
+                  .value = replicas,
+                  .unless_set = replicas,
+                  .type = ConfigType::int32,
+                  .meaning = "Replication factor of new topics"});
+  add_fixed(all, {.key = "node.id",
+                  .value = std::to_string(context.options().node.value()),
+                  .unless_set = {},
+                  .type = ConfigType::int32,
+                  .meaning = "Id of this node"});
+  for (const FileSetting& of_file : context.options().file_settings) {
+    if (!is_shown_by_kafkas_name(of_file.key) && of_file.key != "node.id") add_fixed(all, of_file);
+  }
+  std::ranges::sort(all, {}, &Setting::key);
   return all;
 }
 

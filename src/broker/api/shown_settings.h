@@ -1,4 +1,5 @@
-// Describes settings for DescribeConfigs and CreateTopics responses, with their effective values and sources.
+// Describes settings for DescribeConfigs, CreateTopics and NodeStatus responses, with their effective values
+// and sources.
 //
 // Threading: any core, with its own context. This is not a hot path, so it uses the heap.
 #pragma once
@@ -48,6 +49,9 @@ struct Setting {
 [[nodiscard]] std::vector<Setting> settings_of_topic(const CoreContext& context,
                                                      const TopicSettings& settings,
                                                      const TopicOverrides& overrides, bool own);
+// Returns this node's settings if `own` is true, and otherwise the cluster-wide ones. Topic defaults appear
+// under Kafka's broker setting names.
+[[nodiscard]] std::vector<Setting> settings_of_node(const CoreContext& context, bool own);
 // Appends the dynamic values of the node setting `name`. `own` is as in settings_of_topic().
 void add_dynamic_layers(const CoreContext& context, std::string_view name, bool own, Setting& setting);
 

@@ -89,6 +89,9 @@ bool LagSurvey::look_at(CorePart& part, LagItem& item) {
     item.lag_ms = 0;
     return true;
   }
+  // The offset is below the high watermark, so it is the last stable offset only if a transaction is open.
+  if (next == partition->last_stable_offset())
+    item.blocking_producer = partition->memory().transactions.open.front().owner.producer;
   if (group.in_tail_cache(*partition, next)) {
     auto read = group.read_tail_cache(*partition, next, {});
     if (read.needed <= part.scratch.size())

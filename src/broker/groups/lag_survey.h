@@ -35,7 +35,8 @@ struct LagItem {
   Offset log_end{-1};
   std::int64_t lag_events = -1;
   std::int64_t lag_ms = -1;
-  LagItem* next = nullptr;  // next item for the same core
+  std::int64_t blocking_producer = -1;  // as in wire::GroupLagResponse
+  LagItem* next = nullptr;              // next item for the same core
 };
 
 // Returns an item for each partition that has a committed offset or is assigned to a member, sorted by topic

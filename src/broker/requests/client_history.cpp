@@ -41,4 +41,21 @@ void ClientHistory::shrink() {
   }
 }
 
+std::vector<wire::DescribeClientsResponse::Client> ClientHistory::listed(Nanos now) const {
+  using Listed = wire::DescribeClientsResponse::Client;
+  std::vector<Listed> listed;
+  for (const auto& [key, use] : entries_) {
+    listed.push_back({.host = key.host,
+                      .client_id = key.labels.client_id,
+                      .software_name = key.labels.software_name,
+                      .software_version = key.labels.software_version,
+                      .principal = key.principal,
+                      .open_connections = static_cast<std::int64_t>(use.open),
+                      .closed_connections = static_cast<std::int64_t>(use.closed),
+                      .idle_ms = std::max<Nanos>(now - use.last_active, 0) / kMillisecond});
+  }
+  std::ranges::stable_sort(listed, {}, &Listed::idle_ms);
+  return listed;
+}
+
 }  // namespace esc::broker

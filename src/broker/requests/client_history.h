@@ -1,4 +1,4 @@
-// A bounded table of clients and their connections, for DescribeClients.
+// A bounded table of clients and their connections, for DescribeClients and NodeStatus.
 //
 // A full table drops the least recently active entry of the host that has the most entries. A host that uses
 // a new client id for each connection therefore displaces its own entries, and not those of other hosts.
@@ -11,8 +11,10 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "esc/base/units.h"
+#include "esc/wire/api/describe_clients.h"
 
 namespace esc::broker {
 
@@ -43,6 +45,8 @@ class ClientHistory {
   void add(Key key, const Use& use);
   void add(const ClientHistory& other);
   [[nodiscard]] const std::map<Key, Use>& entries() const { return entries_; }
+  // Returns the entries for a response, the most recently active first. They point into this table.
+  [[nodiscard]] std::vector<wire::DescribeClientsResponse::Client> listed(Nanos now) const;
   [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
 
  private:

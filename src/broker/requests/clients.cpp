@@ -51,12 +51,20 @@ std::map<std::string, std::size_t> Clients::count_by_host() {
 
 ClientHistory Clients::history() {
   ClientHistory all = closed_;
+  connections_.for_each([&](const Connection& connection) {
+    if (connection.listener() == ListenerId(0)) connection.add_to(all, true);
+  });
+  return all;
+}
+
+ClientHistory Clients::connected() {
+  ClientHistory all;
   connections_.for_each([&](const Connection& connection) { connection.add_to(all, true); });
   return all;
 }
 
 void Clients::forget(Connection& connection) {
-  connection.add_to(closed_, false);
+  if (connection.listener() == ListenerId(0)) connection.add_to(closed_, false);
   connection.ListNode<Connection>::unlink();
   free_.push_back(&connection);
   --open_;

@@ -28,6 +28,8 @@ class Clients {
   [[nodiscard]] std::map<std::string, std::size_t> count_by_host();
   // Returns a summary of the open and closed connections that were accepted on the kafka.listen address.
   [[nodiscard]] ClientHistory history();
+  // Returns a summary of the open connections of all listeners.
+  [[nodiscard]] ClientHistory connected();
   void close_all();
   // Ends the throttling of all connections and completes their delayed requests immediately.
   void hurry();

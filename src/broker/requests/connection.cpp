@@ -146,7 +146,7 @@ void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
 
 void Connection::note_first_request(std::string_view client_id) {
   has_sent_request_ = true;
-  if (listener_ != ListenerId(0) || client_id == auth::kNodeClientId) return;
+  if (client_id == auth::kNodeClientId) return;
   labels_ = std::make_unique<ClientHistory::Labels>();
   labels_->client_id = cut(client_id, ClientHistory::kLabelBytesMax);
 }

@@ -74,8 +74,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
       note_first_request(client_id.value_or(""));
   }
   void note_software(std::string_view name, std::string_view version);
-  // Adds this connection to `history`, provided that the client connected to kafka.listen and has sent a
-  // request. The nodes' internal clients are omitted.
+  // Adds this connection to `history`, provided that the client has sent a request.
+  // The nodes' internal clients are omitted.
   void add_to(ClientHistory& history, bool is_open) const;
   // Returns true if `request` is the oldest pending request of this connection.
   [[nodiscard]] bool is_first(const Request& request) { return &requests_.front() == &request; }

@@ -8,6 +8,7 @@
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/broker/setting_names.h"
+#include "esc/wire/api/group_lag.h"
 #include "topic_keys.h"
 
 namespace esc::broker {
@@ -379,6 +380,11 @@ std::span<const ConsumerGroupKey> group_keys() {
   return kGroupKeys;
 }
 
+bool is_muted(const replica::Settings& of_group) {
+  const std::string* const value = find_setting(of_group, wire::kMutedSetting);
+  return value != nullptr && *value == "true";
+}
+
 coord::ConsumerTimes consumer_times(const BrokerOptions& options, const replica::Catalog& catalog,
                                     std::string_view group) {
   return with_own(options, catalog.settings_of({.type = kResourceGroup, .name = std::string(group)}));
@@ -389,10 +395,10 @@ Result<replica::Settings> change_group_settings(const BrokerOptions& options, co
   replica::Settings after = replaces_all ? replica::Settings() : before;
   for (const ConfigChange& change : changes) {
     const ConsumerGroupKey* const key = find_key(kGroupKeys, change.key);
-    if (key == nullptr) {
+    if (key == nullptr && change.key != wire::kMutedSetting) {
       std::string known;
-      for (const ConsumerGroupKey& each : kGroupKeys)
-        known += (known.empty() ? "" : ", ") + std::string(each.name);
+      for (const ConsumerGroupKey& each : kGroupKeys) known += std::string(each.name) + ", ";
+      known += wire::kMutedSetting;
       return fail(Errc::unsupported,
                   shown(cut(change.key, kShownMax)) + ": unknown setting; consumer groups support " + known);
     }
@@ -402,7 +408,9 @@ Result<replica::Settings> change_group_settings(const BrokerOptions& options, co
     if (change.operation == Operation::set) {
       value = std::string(trimmed(change.value));
       const auto number = parse_integer(*value);
-      if (!number || *number < key->min || *number > key->max)
+      if (key == nullptr && *value != "true" && *value != "false")
+        return std::unexpected(reject_value(change.key, *value, "true or false").error());
+      if (key != nullptr && (!number || *number < key->min || *number > key->max))
         return std::unexpected(reject_value(key->name, *value, whole_number(key->min, key->max)).error());
     }
     put_setting(after, change.key, std::move(value));

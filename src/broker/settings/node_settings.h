@@ -90,6 +90,8 @@ struct ConsumerGroupKey {
   std::string_view documentation;
 };
 [[nodiscard]] std::span<const ConsumerGroupKey> group_keys();
+// Returns the value of wire::kMutedSetting in the settings of a consumer group.
+[[nodiscard]] bool is_muted(const replica::Settings& of_group);
 [[nodiscard]] coord::ConsumerTimes consumer_times(const BrokerOptions& options,
                                                   const replica::Catalog& catalog, std::string_view group);
 [[nodiscard]] Result<replica::Settings> change_group_settings(const BrokerOptions& options,

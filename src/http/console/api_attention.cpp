@@ -1,12 +1,13 @@
 // Serves the problems that need an operator's attention, for the console's first screen.
 #include <algorithm>
+#include <set>
+#include <span>
 #include <utility>
 
 #include "../auth/monitoring_access.h"
 #include "../handlers.h"
 #include "../services.h"
 #include "esc/async_client/transactions.h"
-#include "esc/base/sorting.h"
 #include "esc/base/wall_clock.h"
 #include "esc/client/health.h"
 #include "esc/monitor/attention.h"
@@ -15,7 +16,7 @@ namespace esc::http {
 
 namespace {
 
-constexpr std::size_t kNeedsMax = 100;
+constexpr std::size_t kItemsMax = 100;           // for each kind
 constexpr std::size_t kLateTopicsReported = 10;  // for each consumer group
 constexpr std::size_t kUnreadReported = 20;      // unassigned partitions for each topic
 constexpr std::int64_t kCurveMinutes = 360;
@@ -37,7 +38,10 @@ Json topics_json(const monitor::AttentionItem& need) {
 
 Json need_json(const monitor::AttentionItem& need) {
   Json json = {{"level", word_of(need.level)}, {"kind", need.kind}, {"sentence", need.sentence}};
-  if (!need.group.empty()) json["group"] = need.group;
+  if (!need.group.empty()) {
+    json["group"] = need.group;
+    json["lag_events"] = need.lag_events;
+  }
   if (!need.transactional_id.empty()) json["transactional_id"] = need.transactional_id;
   if (!need.topic.empty()) json["topic"] = need.topic;
   if (need.node) json["node"] = *need.node;
@@ -54,8 +58,7 @@ void add_need(std::vector<monitor::AttentionItem>& needs, std::optional<monitor:
 std::vector<double> of_late(const ops::History& history, std::int32_t node, std::string_view what,
                             std::int64_t minutes) {
   const std::int64_t now = wall_ms() / ops::History::kMinuteMs;
-  return history.read(monitor::Survey::of_node(node, what), now + 1 - minutes,
-                      static_cast<std::size_t>(minutes));
+  return history.read(monitor::node_series(node, what), now + 1 - minutes, static_cast<std::size_t>(minutes));
 }
 
 Task<void> add_cluster(Call& call, std::vector<monitor::AttentionItem>& needs) {
@@ -83,7 +86,14 @@ Task<void> add_cluster(Call& call, std::vector<monitor::AttentionItem>& needs) {
 Task<void> add_groups(Call& call, std::vector<monitor::AttentionItem>& needs) {
   const auto permissions = co_await permissions_of(call.services);
   const auto groups = call.services.shared_services.survey.groups(*permissions);
-  for (const auto& [name, group] : groups) add_need(needs, monitor::evaluate_group(name, group, wall_ms()));
+  std::set<std::int64_t> producers;
+  for (const auto& [name, group] : groups) {
+    const auto* const topic = monitor::blocked_topic(group);
+    if (topic != nullptr && group.has_members()) producers.insert(topic->second.blocked->producer_id);
+  }
+  const auto transactions = co_await async_client::transactions_of(call.kafka, producers);
+  for (const auto& [name, group] : groups)
+    add_need(needs, monitor::evaluate_group(name, group, wall_ms(), transactions));
 }
 
 // Lists the transactions again as the caller, so that the caller's ACLs apply.
@@ -91,7 +101,37 @@ Task<void> add_transactions(Call& call, std::vector<monitor::AttentionItem>& nee
   if (!call.services.shared_services.survey.has_long_transactions()) co_return;
   const async_client::TransactionQuery requested{.longer_than_ms = async_client::kLongTransactionMs};
   const auto found = co_await async_client::open_transactions(call.kafka, requested);
-  for (const client::Transaction& one : found) add_need(needs, monitor::evaluate_transaction(one, wall_ms()));
+  for (const client::Transaction& one : found.transactions)
+    add_need(needs, monitor::evaluate_transaction(one, wall_ms()));
+}
+
+void list_items(Json& list, std::span<const monitor::AttentionItem> items) {
+  for (const monitor::AttentionItem& item : items.first(std::min(items.size(), kItemsMax)))
+    list.push_back(need_json(item));
+}
+
+Json attention_json(std::vector<monitor::AttentionItem> all) {
+  monitor::sort_by_urgency(all);
+  std::vector<monitor::AttentionItem> muted;
+  std::vector<std::vector<monitor::AttentionItem>> by_kind;
+  for (monitor::AttentionItem& item : all) {
+    if (!item.muted && (by_kind.empty() || by_kind.back().front().kind != item.kind)) by_kind.emplace_back();
+    auto& list = item.muted ? muted : by_kind.back();
+    list.push_back(std::move(item));
+  }
+  Json json = {{"at", wall_ms()}, {"muted_count", muted.size()}};
+  for (const char* list : {"items", "summaries", "muted"}) json[list] = Json::array();
+  list_items(json["muted"], muted);
+  for (const auto& similar : by_kind) {
+    list_items(json["items"], similar);
+    const std::string sentence = monitor::summarize_similar(similar);
+    if (sentence.empty()) continue;
+    json["summaries"].push_back({{"kind", similar.front().kind},
+                                 {"level", word_of(similar.front().level)},
+                                 {"count", similar.size()},
+                                 {"sentence", sentence}});
+  }
+  return json;
 }
 
 Task<HandlerResult> attention_page(Call& call) {
@@ -99,12 +139,7 @@ Task<HandlerResult> attention_page(Call& call) {
   co_await add_cluster(call, needs);
   co_await add_transactions(call, needs);
   co_await add_groups(call, needs);
-  sort_by(needs, std::greater(), &monitor::AttentionItem::level);
-  if (needs.size() > kNeedsMax) needs.resize(kNeedsMax);
-  Json json = {{"at", wall_ms()}};
-  json["items"] = Json::array();
-  for (const monitor::AttentionItem& need : needs) json["items"].push_back(need_json(need));
-  co_return json_response(json);
+  co_return json_response(attention_json(std::move(needs)));
 }
 
 }  // namespace

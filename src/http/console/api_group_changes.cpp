@@ -1,4 +1,4 @@
-// Handlers that reset a consumer group's offsets, delete its offsets for a topic, or delete it.
+// Handlers that reset a consumer group's offsets, delete its offsets for a topic, mute it, or delete it.
 #include <fmt/format.h>
 
 #include <functional>
@@ -9,6 +9,7 @@
 #include "../handlers.h"
 #include "../parameters.h"
 #include "../services.h"
+#include "esc/async_client/configs.h"
 #include "esc/async_client/groups.h"
 #include "esc/async_client/points.h"
 #include "esc/wire/api/delete_groups.h"
@@ -94,6 +95,29 @@ Task<HandlerResult> api_reset_group(Call& call) {
   Json json = {{"group", call.parts[0]}, {"topic", topic}, {"executed", execute}};
   json["partitions"] = std::move(list);
   co_return json_response(json);
+}
+
+// The setting outlives its consumer group, so unmuting does not require that the consumer group exists.
+Task<HandlerResult> api_mute_group(Call& call) {
+  const auto body = call.object();
+  if (!body) co_return std::unexpected(body.error());
+  Fields fields(*body, 400);
+  const auto muted = fields.truth("muted");
+  if (!muted) fields.reject_field("muted", "must be true or false");
+  if (const auto read = fields.check(call.query); !read) co_return std::unexpected(read.error());
+  std::vector<async_client::ConfigChange> changes(1);
+  changes[0].name = wire::kMutedSetting;
+  if (*muted) {
+    const auto exists = co_await async_client::lag_of(call.kafka, call.parts[0]);
+    if (!exists) co_return std::unexpected(exists.error());
+    changes[0].value = "true";
+  }
+  const async_client::ConfigOwner owner{.type = async_client::ConfigOwner::kGroup, .name = call.parts[0]};
+  const auto changed = co_await async_client::change_configs(call.kafka, owner, changes);
+  if (!changed) co_return std::unexpected(changed.error());
+  call.services.shared_services.survey.note_muted(call.parts[0], *muted);
+  call.services.changes.note();
+  co_return no_content();
 }
 
 Task<HandlerResult> api_delete_group(Call& call) {

@@ -6,6 +6,7 @@
 #include "../handlers.h"
 #include "../services.h"
 #include "esc/async_client/groups.h"
+#include "esc/async_client/transactions.h"
 #include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
 #include "esc/monitor/attention.h"
@@ -19,22 +20,34 @@ using Lag = wire::GroupLagResponse::Partition;
 
 constexpr std::size_t kTopicsNamed = 10;
 
-// Adds the lag on `topic`, or on all topics if it is empty. Returns the consumer group's problem, if any.
-std::optional<monitor::AttentionItem> add_lag(Json& json,
-                                              const std::optional<monitor::ConsumerGroupFacts>& known,
-                                              const wire::GroupLagResponse& lag, const std::string& group,
-                                              const async_client::DescribedGroup* described,
-                                              const std::string& topic = {}) {
-  monitor::ConsumerGroupFacts now =
-      known.value_or(monitor::ConsumerGroupFacts());  // Earlier samples show whether the lag is growing.
+// Updates the survey's facts, whose earlier samples show whether the lag is growing.
+monitor::ConsumerGroupFacts current_facts(const std::optional<monitor::ConsumerGroupFacts>& known,
+                                          const wire::GroupLagResponse& lag,
+                                          const async_client::DescribedGroup* described) {
+  monitor::ConsumerGroupFacts now = known.value_or(monitor::ConsumerGroupFacts());
   now.state = lag.group_state;
+  now.muted = lag.muted;
   now.take_lag(lag, described);
-  const bool is_one = now.topics.contains(topic);
-  json["lag_events"] = is_one ? now.topics[topic].lag_events : now.lag_events;
-  json["lag_ms"] = json::or_null(is_one ? now.topics[topic].lag_ms : now.lag_ms);
-  auto need = monitor::evaluate_group(group, now, wall_ms());
-  json["level"] = word_of(need ? need->level : monitor::Severity::ok);
-  return need;
+  return now;
+}
+
+// Adds the lag on `topic`, or on all topics if it is empty.
+void add_lag(Json& json, const monitor::ConsumerGroupFacts& facts,
+             const std::optional<monitor::AttentionItem>& problem, const std::string& topic = {}) {
+  const auto one = facts.topics.find(topic);
+  json["lag_events"] = one != facts.topics.end() ? one->second.lag_events : facts.lag_events;
+  json["lag_ms"] = json::or_null(one != facts.topics.end() ? one->second.lag_ms : facts.lag_ms);
+  json["level"] = word_of(problem && !problem->muted ? problem->level : monitor::Severity::ok);
+  json["muted"] = facts.muted;
+}
+
+Json blocked_json(const std::string& topic, const monitor::BlockedPartition& blocked,
+                  const monitor::TransactionsByProducer& transactions) {
+  const auto found = transactions.find(blocked.producer_id);
+  Json json = {{"topic", topic}, {"partition", blocked.partition}, {"offset", blocked.offset}};
+  json["transactional_id"] = found == transactions.end() ? Json(nullptr) : Json(found->second.id);
+  json["open_ms"] = json::or_null(found == transactions.end() ? -1 : found->second.open_ms(wall_ms()));
+  return json;
 }
 
 Json topics_of(const wire::GroupLagResponse& lag) {
@@ -122,7 +135,8 @@ Task<HandlerResult> groups_page(Call& call) {
     if (lag) {
       const auto reads = [&](const Lag& one) { return one.topic == topic; };
       if (!topic.empty() && std::ranges::none_of(lag->message.partitions, reads)) continue;
-      (void)add_lag(json, known, lag->message, group->id, nullptr, topic);
+      const auto facts = current_facts(known, lag->message, nullptr);
+      add_lag(json, facts, monitor::evaluate_group(group->id, facts, wall_ms()), topic);
       json["topics"] = topics_of(lag->message);
     }
     list.push_back(std::move(json));
@@ -142,7 +156,16 @@ Task<HandlerResult> group_page(Call& call) {
   Json json = {{"group", call.parts[0]}, {"state", group->state}, {"assignor", group->assignor}};
   const auto permissions = co_await permissions_of(call.services);
   const auto known = call.services.shared_services.survey.group(call.parts[0], *permissions);
-  const auto need = add_lag(json, known, lag->message, call.parts[0], &*group);
+  const auto facts = current_facts(known, lag->message, &*group);
+  const auto* const blocked = monitor::blocked_topic(facts);
+  std::set<std::int64_t> producers;
+  if (blocked != nullptr) producers.insert(blocked->second.blocked->producer_id);
+  const auto transactions = co_await async_client::transactions_of(call.kafka, producers);
+  const auto need = monitor::evaluate_group(call.parts[0], facts, wall_ms(), transactions);
+  add_lag(json, facts, need);
+  json["blocked_by"] = nullptr;
+  if (blocked != nullptr)
+    json["blocked_by"] = blocked_json(blocked->first, *blocked->second.blocked, transactions);
   json["sentence"] = need ? need->sentence : "";
   json["members"] = Json::array();
   for (const async_client::GroupMember& member : group->members) {

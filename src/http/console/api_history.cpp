@@ -1,10 +1,5 @@
 // Serves the last 24 hours of cluster measurements that this node has recorded.
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <cmath>
-#include <limits>
-#include <span>
 
 #include "../auth/monitoring_access.h"
 #include "../handlers.h"
@@ -12,6 +7,7 @@
 #include "esc/async_client/groups.h"
 #include "esc/base/sorting.h"
 #include "esc/base/wall_clock.h"
+#include "esc/monitor/chart_data.h"
 
 namespace esc::http {
 
@@ -21,86 +17,7 @@ using ops::History;
 
 constexpr std::int64_t kHoursMax = 24;
 constexpr std::int64_t kPoints = 288;
-
-// The aggregation that combines per-minute values into one data point.
-enum class Joined : std::uint8_t { mean, largest, smallest };
-
-struct HistorySeries {
-  std::string_view name;
-  Joined joined;
-};
-constexpr HistorySeries kOfCluster[] = {{"events_per_second", Joined::mean},
-                                        {"p99_ms", Joined::largest},
-                                        {"lag_events", Joined::largest},
-                                        {"lag_ms", Joined::largest}};
-constexpr HistorySeries kOfNode[] = {{"p99_ms", Joined::largest},
-                                     {"disk_free_bytes", Joined::smallest},
-                                     {"disk_bytes", Joined::largest},
-                                     {"behind_ms", Joined::largest}};
-constexpr HistorySeries kOfGroup[] = {{"lag_events", Joined::largest}, {"lag_ms", Joined::largest}};
-constexpr HistorySeries kOfTopic[] = {{"events_per_second", Joined::mean}, {"bytes", Joined::largest}};
-
-// The time axis of a chart. Its data points are aligned, so their boundaries do not move between requests.
-struct HistoryRange {
-  std::int64_t begin = 0;  // minutes since the Unix epoch
-  std::int64_t step = 1;   // minutes per data point
-  std::int64_t points = 0;
-
-  static HistoryRange of(std::int64_t hours, std::int64_t points_max) {
-    HistoryRange range;
-    const std::int64_t minutes = hours * 60;
-    range.step = (minutes + points_max - 1) / points_max;
-    range.points = minutes / range.step;
-    const std::int64_t now = wall_ms() / History::kMinuteMs;
-    range.begin = (now / range.step + 1 - range.points) * range.step;
-    return range;
-  }
-};
-
-Json point_json(std::span<const double> minutes, Joined joined) {
-  double value = std::numeric_limits<double>::quiet_NaN();
-  double known = 0;
-  for (const double minute : minutes) {
-    if (std::isnan(minute)) continue;
-    ++known;
-    if (known == 1) {
-      value = minute;
-    } else if (joined == Joined::mean) {
-      value += minute;
-    } else {
-      value = joined == Joined::largest ? std::max(value, minute) : std::min(value, minute);
-    }
-  }
-  if (known == 0) return nullptr;
-  if (joined == Joined::mean) value /= known;
-  return std::round(value * 100) / 100;
-}
-
-// `full` maps the short name of a series to its name in the history.
-template <class FullName>
-Json series_json(const History& history, const HistoryRange& range, std::span<const HistorySeries> all,
-                 FullName full) {
-  Json json = Json::object();
-  const auto step = static_cast<std::size_t>(range.step);
-  for (const HistorySeries& one : all) {
-    const std::vector<double> minutes =
-        history.read(full(one.name), range.begin, static_cast<std::size_t>(range.points) * step);
-    Json values = Json::array();
-    for (std::size_t at = 0; at < minutes.size(); at += step)
-      values.push_back(point_json(std::span(minutes).subspan(at, step), one.joined));
-    json[std::string(one.name)] = std::move(values);
-  }
-  return json;
-}
-
-// Replaces each data point that begins at or before `until` with null.
-void hide_points(Json& points, const HistoryRange& range, WallMs until = INT64_MAX) {
-  std::int64_t minute = range.begin;
-  for (Json& point : points) {
-    if (minute * History::kMinuteMs <= until) point = nullptr;
-    minute += range.step;
-  }
-}
+constexpr std::int64_t kChartedGroupsMax = 10;
 
 // The recorded lag of a consumer group is the sum over all topics that it had at the time.
 WallMs lag_hidden_until(const monitor::Survey& survey, const std::string& group,
@@ -110,46 +27,23 @@ WallMs lag_hidden_until(const monitor::Survey& survey, const std::string& group,
   return facts ? facts->same_topics_since.value_or(INT64_MAX) : INT64_MAX;
 }
 
-Json mark_json(const History::Mark& mark) {
-  Json json = {{"at", mark.at}};
-  std::string text;
-  if (mark.kind == monitor::Survey::kElection) {
-    text = fmt::format("Node {} leads Raft group {}", mark.node, mark.group);
-    if (mark.before >= 0 && mark.before != mark.node)
-      text += fmt::format(" (previous leader: node {})", mark.before);
-  } else {
-    text = fmt::format("Node {} {}", mark.node,
-                       mark.kind == monitor::Survey::kBack ? "is up again" : "became unreachable");
-  }
-  json["kind"] = mark.kind == monitor::Survey::kElection ? "election"
-                 : mark.kind == monitor::Survey::kBack   ? "back"
-                                                         : "lost";
-  json["node"] = json::or_null(mark.node);
-  json["before"] = json::or_null(mark.before);
-  json["group"] = json::or_null(mark.group);
-  json["text"] = text;
-  return json;
+Json lag_series_json(const monitor::ChartData& chart, const monitor::Survey& survey, const std::string& group,
+                     const monitor::Permissions& permissions) {
+  Json all = chart.group(group);
+  for (Json& series : all) chart.hide(series, lag_hidden_until(survey, group, permissions));
+  return all;
 }
 
-// Sorts the marks by time, because an election may be recorded after a node failure that happened later.
-Json marks_json(const History& history, const HistoryRange& range) {
-  std::vector<History::Mark> marks = history.marks();
-  sort_by(marks, std::less(), &History::Mark::at);
+Json most_lagging_json(const monitor::ChartData& chart, const monitor::Survey& survey, std::int64_t count,
+                       const monitor::Permissions& permissions) {
+  using Row = std::pair<std::int64_t, std::string>;
+  std::vector<Row> rows;
+  for (const auto& [name, group] : survey.groups(permissions)) rows.emplace_back(group.lag_events, name);
+  sort_by(rows, std::greater(), &Row::first);
+  rows.resize(std::min(rows.size(), static_cast<std::size_t>(count)));
   Json list = Json::array();
-  for (const History::Mark& mark : marks) {
-    if (mark.at >= range.begin * History::kMinuteMs) list.push_back(mark_json(mark));
-  }
-  return list;
-}
-
-Json nodes_json(const History& history, const HistoryRange& range, const std::vector<std::int32_t>& nodes) {
-  Json list = Json::array();
-  for (const std::int32_t node : nodes) {
-    const auto full = [node](std::string_view name) { return monitor::Survey::of_node(node, name); };
-    Json json = {{"id", node}};
-    json["series"] = series_json(history, range, kOfNode, full);
-    list.push_back(std::move(json));
-  }
+  for (const auto& [lag, name] : rows)
+    list.push_back({{"group", name}, {"series", lag_series_json(chart, survey, name, permissions)}});
   return list;
 }
 
@@ -184,6 +78,9 @@ Task<void> catch_up(Call& call) {
 Task<HandlerResult> history_page(Call& call) {
   Fields query(call.query);
   const std::int64_t hours = query.number("hours", 1, kHoursMax).value_or(kHoursMax);
+  const auto minutes = query.number("minutes", 1, History::kMinutes);
+  if (minutes && query.has("hours")) query.reject_field("minutes", "cannot be combined with hours");
+  const std::int64_t top_groups = query.number("top_groups", 0, kChartedGroupsMax).value_or(0);
   const std::int64_t points = query.number("points", 1, History::kMinutes).value_or(kPoints);
   const std::string group = query.text("group").value_or("");
   const std::string topic = query.text("topic").value_or("");
@@ -196,29 +93,20 @@ Task<HandlerResult> history_page(Call& call) {
   const auto permissions = co_await permissions_of(call.services);
   // The other node filters its response for this user, and the history must get all series.
   if (*watches && permissions->sees_total_lag()) co_await catch_up(call);
-  const History& history = *survey.history();
-  const HistoryRange range = HistoryRange::of(hours, points);
-  Json json = {{"begin", range.begin * History::kMinuteMs},
-               {"step_ms", range.step * History::kMinuteMs},
-               {"points", range.points}};
-  json["marks"] = *watches ? marks_json(history, range) : Json::array();
+  const monitor::ChartData chart(*survey.history(),
+                                 minutes ? monitor::TimeAxis::finest(*minutes, points, wall_ms())
+                                         : monitor::TimeAxis::by_minute(hours * 60, points, wall_ms()));
+  Json json = group.empty() && topic.empty() ? chart.cluster(survey.nodes()) : chart.frame();
+  if (!*watches) json["marks"] = Json::array();
   if (!group.empty()) {
-    const auto full = [&](std::string_view name) { return monitor::Survey::of_group(group, name); };
-    json["series"] = series_json(history, range, kOfGroup, full);
-    for (Json& series : json["series"])
-      hide_points(series, range, lag_hidden_until(survey, group, *permissions));
+    json["series"] = lag_series_json(chart, survey, group, *permissions);
   } else if (!topic.empty()) {
-    const auto full = [&](std::string_view name) { return monitor::Survey::of_topic(topic, name); };
-    json["series"] = series_json(history, range, kOfTopic, full);
-    if (!permissions->sees_size_of(topic)) hide_points(json["series"]["bytes"], range);
-  } else {
-    const auto full = [](std::string_view name) { return name; };
-    json["series"] = series_json(history, range, kOfCluster, full);
-    if (!permissions->sees_total_lag()) {
-      for (const HistorySeries& lag : kOfGroup) hide_points(json["series"][std::string(lag.name)], range);
-    }
-    json["nodes"] = nodes_json(history, range, survey.nodes());
+    json["series"] = chart.topic(topic);
+    if (!permissions->sees_size_of(topic)) chart.hide(json["series"]["bytes"]);
+  } else if (!permissions->sees_total_lag()) {
+    for (const monitor::Series& lag : monitor::kLagSeries) chart.hide(json["series"][std::string(lag.name)]);
   }
+  if (top_groups > 0) json["groups"] = most_lagging_json(chart, survey, top_groups, *permissions);
   co_return json_response(json);
 }
 

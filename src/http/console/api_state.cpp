@@ -12,10 +12,21 @@ namespace {
 constexpr Nanos kPause = 1 * kSecond;
 constexpr Nanos kTopicsAgeMax = 10 * kSecond;
 
+// The list of nodes is empty unless a broker has confirmed that the user may describe the cluster.
+void add_load(Json& state, const monitor::LoadMeter& load) {
+  for (Json& node : state["nodes"])
+    node["load"] =
+        (node["answers"] == true ? load.node(node["id"].get<std::int32_t>()) : monitor::Load()).json();
+  state["load"] = (state["nodes"].empty() ? monitor::Load() : load.cluster()).json();
+}
+
 Task<Json> state_of(Call& call) {
   Json state = co_await call.services.state.newest();
   const auto topics = co_await call.services.catalog.topics(kTopicsAgeMax);
   state["topics"] = topics ? Json((*topics)->rows.size()) : Json(nullptr);
+  state["internal_topics"] = json::or_null(topics ? (*topics)->internal_topics : -1);
+  state["internal_partitions"] = json::or_null(topics ? (*topics)->internal_partitions : -1);
+  add_load(state, call.services.shared_services.survey.load());
   state["kafka"] = call.services.options.kafka_address();
   state["may_change"] = call.services.options.access.changes;
   co_return std::move(state);

@@ -44,13 +44,15 @@ Json numbers(wire::Array<std::int32_t> nodes) {
 }
 
 // Adds the survey's measurements of a topic. Unknown values are null.
-void add_facts(Json& json, const monitor::TopicFigures& topic) {
+void add_facts(Json& json, const Total& total, const monitor::TopicFigures& topic) {
   const auto known = [](double value) {
     return value < 0 ? Json(nullptr) : Json(std::round(value * 10) / 10);
   };
   json["bytes"] = json::or_null(topic.bytes);
   json["events_per_second"] = known(topic.events_per_second);
   json["bytes_per_day"] = json::or_null(static_cast<std::int64_t>(topic.bytes_per_day));
+  json["growth_partial"] = topic.growth_partial;
+  json["records"] = std::max<std::int64_t>(total.events - topic.abort_markers, 0);
 }
 
 Json partition_bytes(const monitor::TopicFigures& topic, std::int32_t partition) {
@@ -62,6 +64,7 @@ Json partition_bytes(const monitor::TopicFigures& topic, std::int32_t partition)
 double sort_key(const monitor::TopicFigures& topic, const async_client::TopicRow& row, std::string_view by) {
   if (by == "partitions") return row.partitions;
   if (by == "events") return static_cast<double>(topic.events);
+  if (by == "records") return static_cast<double>(topic.events - topic.abort_markers);
   if (by == "bytes") return static_cast<double>(topic.bytes);
   return by == "events_per_second" ? topic.events_per_second : topic.bytes_per_day;
 }
@@ -70,8 +73,9 @@ double sort_key(const monitor::TopicFigures& topic, const async_client::TopicRow
 Task<HandlerResult> topics_page(Call& call) {
   Fields query(call.query);
   Page page = Page::in(query);
-  const RowOrder order =
-      RowOrder::in(query, {"name", "partitions", "events", "bytes", "events_per_second", "bytes_per_day"});
+  const RowOrder order = RowOrder::in(
+      query, {"name", "partitions", "events", "records", "bytes", "events_per_second", "bytes_per_day"});
+  const bool with_internal = query.truth("internal").value_or(true);
   const bool filled = query.truth("filled").value_or(false);
   if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const auto topics = co_await call.services.catalog.topics(kListAgeMax);
@@ -79,6 +83,9 @@ Task<HandlerResult> topics_page(Call& call) {
   const auto permissions = co_await permissions_of(call.services);
   const monitor::Survey& survey = call.services.shared_services.survey;
   std::vector<async_client::TopicRow> all = (*topics)->rows;
+  if (!with_internal)
+    std::erase_if(all, [](const auto& row) { return async_client::has_internal_name(row.name); });
+  const std::size_t topic_count = all.size();
   if (filled) {
     std::erase_if(all, [&](const async_client::TopicRow& row) {
       return survey.topic(row.name, *permissions).events == 0;
@@ -107,12 +114,14 @@ Task<HandlerResult> topics_page(Call& call) {
                  {"replicas", row->replicas}, {"without_leader", row->without_leader},
                  {"behind", row->behind},     {"events", total.events},
                  {"end", total.end}};
-    add_facts(json, survey.topic(row->name, *permissions));
+    json["internal"] = async_client::has_internal_name(row->name);
+    add_facts(json, total, survey.topic(row->name, *permissions));
     list.push_back(std::move(json));
   }
   Json json = {{"at", wall_ms()},
-               {"total", (*topics)->rows.size()},
-               {"partitions", (*topics)->partitions},
+               {"total", topic_count},
+               {"partitions", (*topics)->partitions - (with_internal ? 0 : (*topics)->internal_partitions)},
+               {"internal_topics", (*topics)->internal_topics},
                {"found", page.found}};
   json["topics"] = std::move(list);
   co_return json_response(json);
@@ -174,7 +183,8 @@ Task<HandlerResult> topic_page(Call& call) {
   Json json = {
       {"name", call.parts[0]}, {"total", partitions.size()}, {"events", total.events}, {"end", total.end}};
   json["known"] = total.partitions == partitions.size();
-  add_facts(json, facts);
+  json["internal"] = async_client::has_internal_name(call.parts[0]);
+  add_facts(json, total, facts);
   json["retention"] = nullptr;
   // Check the permission first, so that viewing a topic does not record a denial.
   const auto operations = static_cast<std::uint32_t>(metadata->message.topics[0].topic_authorized_operations);

@@ -9,6 +9,7 @@
 #include "../services.h"
 #include "delivery.h"
 #include "esc/async_client/configs.h"
+#include "esc/monitor/http_address.h"
 
 namespace esc::http {
 
@@ -20,24 +21,6 @@ constexpr std::size_t kRelayedBytesMax = 32 * kMiB;
 constexpr std::chrono::seconds kNodesKnownFor{30};
 constexpr Nanos kSettingsWithin = 2 * kSecond;
 constexpr unsigned kDone = 200;
-
-std::string host_of(const std::string& address) {
-  return address.substr(0, address.rfind(':'));
-}
-
-bool is_own_machine(std::string_view host) {
-  return host.starts_with("127.") || host == "localhost" || host == "[::1]";
-}
-
-// Returns the address at which another node's HTTP listener can be reached, or an empty string if there is
-// none. `listen` is its bind address, and `kafka` is that node's advertised Kafka address.
-std::string reachable(const std::string& listen, const std::string& kafka) {
-  if (!listen.contains(':')) return {};
-  const std::string host = host_of(listen);
-  if (host == "0.0.0.0" || host == "[::]" || host == "*")
-    return host_of(kafka) + listen.substr(listen.rfind(':'));
-  return is_own_machine(host) && !is_own_machine(host_of(kafka)) ? std::string() : listen;
-}
 
 // A node's certificate has the name that browsers use, and this node need not know its CA. So the relay uses
 // the key that the node's Kafka port has accepted. If that port has no TLS, the node may be of a release
@@ -90,7 +73,8 @@ Task<OtherNodes::Node> OtherNodes::look_up(std::string kafka, std::int32_t id) {
   const auto reply = co_await (*lease)->call<wire::DescribeConfigsResponse>(request, kSettingsWithin);
   if (!reply || reply->message.results.size() != 1) co_return found;
   for (const auto& config : reply->message.results[0].configs) {
-    if (config.name == keys[0]) found.address = reachable(std::string(config.value.value_or("")), kafka);
+    if (config.name == keys[0])
+      found.address = monitor::reachable_http_address(std::string(config.value.value_or("")), kafka);
     if (config.name == keys[1]) found.tls = config.value == "true";
   }
   co_return found;
@@ -124,7 +108,7 @@ Task<Outcome<RelayedResponse>> OtherNodes::ask(const ops::HttpRequest& request, 
                                                      shared_services.options.time()));
   for (const Node& node : nodes) {
     auto client = std::make_unique<ops::HttpClient>(kafka_.context());
-    const bool is_private = node.tls || is_own_machine(host_of(node.address));
+    const bool is_private = node.tls || monitor::is_loopback_address(node.address);
     Result<ops::HttpResponse> response;
     if (!node.address.empty() && (pass.empty() || is_private)) {
       response = co_await async::ended<Result<ops::HttpResponse>>(

@@ -702,6 +702,7 @@ rsp
 
 api 20000 NodeStatus flex 0
 req
+  sections int32 0+ tag2
 rsp
   error_code int16
   node_id int32
@@ -731,6 +732,18 @@ rsp
       last_contact_ms int64
     voters []int32
     learners []int32
+  sections int32 0+ tag28
+  denied_sections int32 0+ tag29
+  settings [] 0+ tag30
+    name string
+    value string
+    default_value string
+    source int8
+    read_only bool
+    documentation string
+  documents [] 0+ tag34
+    section int32
+    content bytes
 
 api 20005 RaiseGroups flex 0
 req

@@ -7,15 +7,21 @@ from typing import Any
 from urllib.parse import urlencode
 
 from harness.cases import Context, check, check_equal, eventually, test
-from harness.cluster import TUNING, Cluster
+from harness.cluster import SECRET, STEADY, TUNING, Cluster
+from harness.protocol import RawClient
+from harness.transactions import Transactor
 from harness.web import Web, path, web_port
 from suites.compaction import COMPACTED
 from suites.esctl import succeeds
+from suites.logins import logged_in
 from suites.rest import ADMIN, start
+from suites.rest_authorization import Client, acl, enforce
 
 JSON_EVENTS = "application/vnd.kafka.json.v2+json"
 FORM = "application/x-www-form-urlencoded"
 OFTEN = "retention_check_interval_ms = 200\n[tuning.checkpoint]\ninterval_ms = 200\n"  # so that compaction begins soon
+SETTINGS, METRICS, HISTORY, SERVER_LOG = 1, 8, 16, 32  # the sections of NodeStatus
+BUNDLE = SETTINGS | METRICS | HISTORY | SERVER_LOG
 
 
 def newest_port(node: Any) -> int:
@@ -200,7 +206,7 @@ def what_needs_somebody_comes_first_with_its_next_step(context: Context) -> None
         return [item for item in webs[1].get("/api/attention")["items"] if item["kind"] == "group_unread"]
 
     items = eventually(needs, 60, what="a group that nobody reads for needs somebody")
-    check_equal((items[0]["group"], items[0]["commands"][1]), ("billing", ["group", "delete", "billing"]), "its next step")
+    check_equal((items[0]["group"], items[0]["commands"]), ("billing", [["group", "describe", "billing"]]), "its next step")
     check("Lag on orders: 15 records" in items[0]["sentence"], items[0]["sentence"])
     check_equal([(late["topic"], late["lag_events"], late["unread"]) for late in items[0]["topics"]], [("orders", 15, [])], "on which topic")
     row = webs[2].get("/api/groups?topic=orders&sort=-lag_events")["groups"][0]
@@ -209,6 +215,11 @@ def what_needs_somebody_comes_first_with_its_next_step(context: Context) -> None
     topic = eventually(lambda: (found := webs[2].get("/api/topics?sort=-bytes&filled=true")["topics"][0])["bytes"] is not None and found, 60,
                        what="the bytes of topics are measured")
     check_equal(topic["name"], "orders", "the largest topic")
+    for muted in (True, False):
+        check_equal(webs[0].ask("PATCH", "/api/groups/billing", {"muted": muted}).status, 204, "the change of the mute")
+        eventually(lambda muted=muted: bool(needs()) != muted and webs[1].get("/api/attention")["muted_count"] == muted
+                   and webs[2].get("/api/groups/billing")["muted"] == muted, 60, what="the other nodes have the change")
+    check_equal(webs[0].ask("PATCH", "/api/groups/missing", {"muted": True}).status, 404, "muting an unknown consumer group")
 
 
 @test()
@@ -249,3 +260,124 @@ def every_daily_action_has_its_line(context: Context) -> None:
         eventually(lambda group=group: webs[1].get(f"/api/groups/{group}")["topics"] == ["copy"], what="the offsets are gone")
     check_equal(webs[0].ask("DELETE", "/api/groups/first").status, 204, "a group")
     check_equal(webs[0].ask("DELETE", "/api/groups/first").status, 404, "there is none any more")
+
+
+def single_node(context: Context) -> tuple[Cluster, Web]:
+    cluster = Cluster(context, nodes=1, tuning=ADMIN + STEADY).start()
+    cluster.create_topic("orders", 2, {"retention.ms": "-1"})
+    return cluster, Web(web_port(cluster[1]))
+
+
+def by_name(rows: list[Any]) -> dict[str, Any]:
+    return {row["name"]: row for row in rows}
+
+
+@test(timeout=300)
+def a_node_describes_other_nodes_and_itself_without_a_quorum(context: Context) -> None:
+    cluster, webs = start(context)
+    cluster.create_topic("orders", 1)
+
+    def charted() -> bool:
+        send(webs[0], "orders", [{"value": 1}])
+        webs[0].get("/api/topics/orders/events?limit=1")
+        series = webs[0].get("/api/history?minutes=10")["series"]
+        rate = webs[0].get("/api/history?minutes=10&topic=orders")["series"]["events_per_second"]
+        return any(rate) and all(any(points) for name, points in series.items() if not name.startswith(("lag", "behind")))
+
+    eventually(charted, 120, 0.5, "every series has a value")
+    with cluster[2].connect() as client:
+        client.metadata(None)
+        node = eventually(lambda: (found := webs[0].get("/api/nodes/2"))["clients"] and found["load"]["cpu_percent"] and found, 60,
+                          what="node 1 shows the clients and the load of node 2")
+    check_equal(node["console_url"], f"http://127.0.0.1:{webs[1].port}/", "the console of node 2")
+    check_equal(sorted(group["group"] for core in node["data_cores"] for group in core["raft_groups"]), [0, 1, 2], "the Raft groups")
+    settings = by_name(node["settings"])
+    check_equal([(settings[name]["value"], settings[name]["changed"]) for name in ("node.id", "kafka.authorization", "cluster.secret")],
+                [("2", True), ("off", False), (None, True)], "the settings")
+    check_equal(webs[0].ask("GET", "/api/nodes/9").status, 404, "an unknown node")
+
+    cluster[2].kill()
+    cluster[3].kill()
+    check(cluster[1].wait_log("no_leader", 60), "node 1 has not noticed the loss of the quorum")
+    eventually(lambda: not webs[0].get("/api/nodes/2")["answers"], what="node 2 is shown as down")
+    eventually(lambda: not webs[0].get("/api/transactions")["complete"], 60, what="the list of transactions is marked as incomplete")
+    with RawClient(0, 60, path=cluster[1].own_socket) as client:
+        status = client.call("NodeStatus", 0, {"sections": BUNDLE})
+    documents = {each["section"]: each["content"].decode() for each in status["documents"]}
+    check("process_cpu_seconds_total" in documents[METRICS] and "no_leader" in documents[SERVER_LOG], "the metrics or the log lines are missing")
+    check(any(json.loads(documents[HISTORY])["hour"]["nodes"][1]["series"]["memory_bytes"]), "the history of node 2 is missing")
+    check(status["settings"] and SECRET not in repr(status), "the settings are missing or have the cluster secret")
+
+
+@test(timeout=180)
+def node_details_and_daily_tasks_need_their_permissions(context: Context) -> None:
+    cluster, web = single_node(context)
+    Transactor(cluster, "checkout").init().send("orders", [0], b"1")
+    resources = (("CLUSTER", "kafka-cluster"), ("TOPIC", "*"), ("GROUP", "*"), ("TRANSACTIONAL_ID", "*"))
+    enforce(cluster, [acl("viewer", "DESCRIBE", *each) for each in resources] + [acl("operator", "ALL", *resources[0])], "none", "viewer", "operator")
+    none, viewer, operator = (Client(web.port, user) for user in ("none", "viewer", "operator"))
+    for user, denied in (("viewer", BUNDLE), ("operator", BUNDLE - SETTINGS), ("root", 0)):
+        with logged_in(cluster[1], user, "pw") as client:
+            status = client.call("NodeStatus", 0, {"sections": BUNDLE})
+        check_equal((status.get("denied_sections", 0), "settings" in status, "documents" in status), (denied, user != "viewer", user == "root"), user)
+    node = eventually(lambda: (found := viewer.get("/api/nodes/1"))["data_cores"] and found, what="the node responds")
+    check_equal((node["settings"], node["clients"], node["denied"]), (None, None, ["settings", "clients"]), "the node, for a viewer")
+    eventually(lambda: operator.get("/api/nodes/1")["settings"], what="the operator sees the settings")
+    check_equal(none.ask("GET", "/api/nodes/1").status, 403, "a node without Describe on the cluster")
+    check_equal(set(none.get("/api/state")["load"].values()), {None}, "the load without Describe on the cluster")
+    check_equal(by_name(none.get("/api/topic-settings")["settings"])["retention.ms"]["default"], None, "a default without DescribeConfigs")
+    for method, target, body in (("GET", "/api/quotas", None), ("PUT", "/api/quotas", {"entity": {"user": "a"}, "values": {}}),
+                                 ("GET", "/api/topics/orders/settings", None), ("PATCH", "/api/groups/g", {"muted": False}),
+                                 ("POST", "/api/transactions/abort", {"transactional_id": "checkout"})):
+        check_equal(viewer.ask(method, target, body).status, 403, f"{method} {target}")
+    eventually(lambda: [each.get("/api/transactions")["total"] for each in (none, viewer)] == [0, 1], what="only the viewer sees the transaction")
+
+
+@test(timeout=180)
+def a_transaction_that_blocks_a_group_is_named_and_aborted(context: Context) -> None:
+    cluster, web = single_node(context)
+    cluster.produce("orders", 1, [b"a", b"b"])
+    writer = Transactor(cluster, "check/out").init().send("orders", [1], b"c")
+    Transactor(cluster, "offsets").init().offset("other", "orders", 0)
+    succeeds(context, "group", "reset", "billing", "--topic", "orders", "--to", "earliest", "--create", "--execute", bootstrap=cluster.bootstrap)
+    reset = web.post("/api/groups/billing/reset", {"topic": "orders", "partitions": [1], "to": "2", "execute": True})
+    check_equal(reset["partitions"], [{"partition": 1, "from": 0, "to": 2}], "the reset of one partition")
+    group = eventually(lambda: (found := web.get("/api/groups/billing"))["blocked_by"]["transactional_id"] and found, what="the transaction is named")
+    check_equal((group["state"], group["blocked_by"]["transactional_id"], group["blocked_by"]["partition"]), ("Empty", "check/out", 1), "the group")
+    row = eventually(lambda: web.get("/api/transactions?filter=check")["transactions"], what="the transaction is listed")[0]
+    check_equal(row["topics"], [{"topic": "orders", "partitions": [1]}], "its partitions")
+    web.post("/api/transactions/abort", {"transactional_id": "check/out", "started_ms": row["started_ms"] - 1}, 409)
+    web.post("/api/transactions/abort", {"transactional_id": "missing"}, 404)
+    web.post("/api/transactions/abort", {"transactional_id": "x" * 40_000}, 413)
+    web.post("/api/transactions/abort", {"transactional_id": "check/out", "started_ms": row["started_ms"]}, 204)
+    web.post("/api/transactions/abort", {"transactional_id": "offsets"}, 204)
+    check(writer.try_end(True) != 0, "the producer has committed an aborted transaction")
+    eventually(lambda: web.get("/api/transactions")["total"] == 0 and not web.get("/api/groups/billing")["blocked_by"], what="nothing is open")
+    eventually(lambda: (topic := web.get("/api/topics/orders"))["events"] == 4 and topic["records"] == 3, 60, what="the marker is not counted")
+
+
+@test(timeout=180)
+def topic_settings_are_described_and_quotas_are_replaced(context: Context) -> None:
+    cluster, web = single_node(context)
+    base = "/v3/clusters/" + web.get("/v3/clusters")["data"][0]["cluster_id"]
+    check_equal(web.ask("PUT", f"{base}/broker-configs/log.retention.ms", {"value": "7200000"}).status, 204, "a new default")
+    cluster.create_topic("__own", 3)
+    described = by_name(web.get("/api/topic-settings")["settings"])
+    check_equal({name: row["default"] for name, row in described.items()},
+                {row["name"]: row["value"] for row in web.get(f"{base}/topics/__own/configs")["data"]}, "the defaults of all settings")
+    for name, row in described.items():
+        for value in [*row["choices"], *row["special_values"]]:
+            check_equal(web.ask("PUT", f"{base}/topics/__own/configs/{name}", {"value": value}).status, 204, f"{name} = {value}")
+    own = by_name(web.get("/api/topics/orders/settings")["settings"])["retention.ms"]
+    check_equal((own["special_values"][own["value"]], own["default"], own["changed"]), ("No time limit", "7200000", True), "an override")
+    page = web.get("/api/topics?internal=false")
+    check_equal((list(by_name(page["topics"])), page["total"], page["partitions"], page["internal_topics"]), (["orders"], 1, 2, 1), "the list")
+
+    default_client = {"user": "ann", "client-id": None}
+    for entity, values in ((default_client, {"producer_byte_rate": 5000}), (default_client, {"request_percentage": 12.5}), (default_client, {}),
+                           ({"ip": "192.0.2.1"}, {"connection_creation_rate": 9})):
+        quota = {"entity": entity, "values": values}
+        check_equal(web.ask("PUT", "/api/quotas", quota).status, 204, str(quota))
+        check_equal(web.get("/api/quotas")["quotas"], [quota] if values else [], "the quotas")
+    for invalid in (None, [1], {"producer_rate": 1}, {"producer_byte_rate": "5MB"}, {"producer_byte_rate": -1}, {"connection_creation_rate": 1}):
+        check_equal(web.ask("PUT", "/api/quotas", {"entity": {"user": "ann"}, "values": invalid}).status, 400, str(invalid))

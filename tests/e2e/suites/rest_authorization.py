@@ -72,15 +72,18 @@ def rest_v3_has_all_acls_of_kafka(context: Context) -> None:
 # The value of a * in a route, by the part before it. Each walk replaces $topic, $group and $user.
 STARS = {"topics": "$topic", "offsets": "$topic", "lags": "$topic", "assignments": "$topic", "groups": "$group", "consumer-groups": "$group",
          "consumers": "$group", "users": "$user", "instances": "one", "partitions": "0", "brokers": "1", "replicas": "1", "assets": "none.js",
-         "configs": "retention.ms", "broker-configs": "log.retention.ms", "sso": "none", "login": "none"}
+         "configs": "retention.ms", "broker-configs": "log.retention.ms", "sso": "none", "login": "none", "nodes": "1"}
 PARTITION = {"topic": "$topic", "partition": 0}
 NEW_ACL = acl("$user", "READ", "TOPIC", "$topic")
 # The queries and bodies of routes, by a pattern for "METHOD path".
-QUERIES = {"/api/proxy": ["page=http://localhost/"], "/api/history": ["", "topic=$topic", "group=$group"],
+QUERIES = {"/api/proxy": ["page=http://localhost/"],
+           "/api/history": ["", "minutes=10&top_groups=5", "minutes=10&group=$group", "topic=$topic", "group=$group"],
            "/api/groups": ["", "topic=$topic", "sort=-lag_events", "filter=$group"], "/api/topics": ["", "sort=-bytes", "filter=$topic"],
            "/stream/records": ["topic=$topic&from=earliest&until=end"], "/stream/search": ["topic=$topic"],
            "DELETE .*/acls": ["resource_name=$topic"], "partitions/./records": ["offset=0"], "instances/./records": ["timeout=0"]}
 BODIES: dict[str, Any] = {
+    "PUT /api/quotas": {"entity": {"user": "$user"}, "values": {}}, "PATCH /api/groups/.": {"muted": True},
+    "/abort": {"transactional_id": "$user"},
     "POST /api/session": {"user": "$user", "password": "wrong"}, "PATCH /api/users/.": {"locked": True}, "/empty": {}, "/copy": {"name": "copy"},
     "/reset": {"topic": "$topic", "to": "start"}, "/(begin|finish)": {"page": "/"}, "POST .*/acls": NEW_ACL, "/acls:batch": {"data": [NEW_ACL]},
     "POST /v3.*/topics": {"topic_name": "$topic"}, "PATCH /v3.*": {"partitions_count": 9}, "PUT .*": {"value": "1000000"},

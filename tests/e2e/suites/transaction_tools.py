@@ -246,6 +246,7 @@ def an_old_transaction_needs_those_who_may_see_it(context: Context) -> None:
     check("Alter permission on the cluster" in run(console_logins.ANN, "transaction", "abort", "ann-own", succeeds=False), "ann aborts")
     for item in needs(root):
         run(console_logins.ROOT, *item["commands"][-1])
+        run(console_logins.ROOT, "transaction", "abort", item["transactional_id"])
     eventually(lambda: needs(root) == [], what="nothing needs anybody")
     for writer in writers:
         writer.cannot_commit()

@@ -126,6 +126,7 @@ NEWS = [
     News(4, "the host of an ACL may be a CIDR range", takes_acl("User:any", "192.0.2.0/24")),
     News(4, "an ACL may name a user group", takes_acl("Group:any", "*")),
     News(4, "a user may be in a group", takes_group_members),
+    News(4, "a consumer group may be muted", is_set(GROUP, "any", "console.muted", "true")),
 ]
 
 

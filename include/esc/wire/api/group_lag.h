@@ -9,6 +9,9 @@
 
 namespace esc::wire {
 
+// The consumer group setting that hides the console's warning about a consumer group without members.
+inline constexpr std::string_view kMutedSetting = "console.muted";
+
 struct GroupLagRequest {
   static constexpr ApiKey kApi = ApiKey::group_lag;
   static constexpr bool kIsRequest = true;
@@ -32,6 +35,9 @@ struct GroupLagResponse {
     std::int64_t log_end_offset = -1;  // one past the last committed record
     std::int64_t lag_events = -1;      // lag in records; -1 if unknown
     std::int64_t lag_ms = -1;          // age of the first unconsumed record; -1 if unknown
+    // The producer of the open transaction that begins at the consumer group's position, or -1 if there is
+    // none.
+    std::int64_t blocking_producer_id = -1;
 
     static void describe(auto& field, auto& self) {
       field("error_code", self.error_code);
@@ -44,6 +50,9 @@ struct GroupLagResponse {
       field("lag_events", self.lag_events);
       field("lag_ms", self.lag_ms);
     }
+    static void describe_tagged(auto& field, auto& self) {
+      field(0, "blocking_producer_id", self.blocking_producer_id, {.since = 0});
+    }
   };
 
   ErrorCode error_code = ErrorCode::none;
@@ -51,6 +60,7 @@ struct GroupLagResponse {
   String group_state{};
   // The partitions that have a committed offset or are assigned to a member, sorted by topic and index.
   Array<Partition> partitions{};
+  bool muted = false;  // the value of kMutedSetting
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
@@ -58,6 +68,7 @@ struct GroupLagResponse {
     field("group_state", self.group_state);
     field("partitions", self.partitions);
   }
+  static void describe_tagged(auto& field, auto& self) { field(0, "muted", self.muted, {.since = 0}); }
 };
 
 }  // namespace esc::wire

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "esc/wire/api.h"
+#include "esc/wire/api/describe_clients.h"
 #include "esc/wire/error_code.h"
 #include "esc/wire/field.h"
 #include "esc/wire/types.h"
@@ -21,6 +22,19 @@ inline constexpr std::string_view kCanaryTopic = "__esctl_canary";
 inline constexpr std::array<std::pair<std::string_view, std::string_view>, 2> kCanarySettings = {
     {{"retention.ms", "3600000"}, {"segment.bytes", "1048576"}}};
 
+// The optional parts of a response, as bits. docs/reference/kafka-api.md lists the permissions that they
+// need.
+namespace status_section {
+inline constexpr std::int32_t kSettings = 1;
+inline constexpr std::int32_t kClients = 2;
+inline constexpr std::int32_t kAbortMarkers = 4;
+// The response has each of the following sections as a Document.
+inline constexpr std::int32_t kMetrics = 8;     // the text of /metrics
+inline constexpr std::int32_t kHistory = 16;    // JSON
+inline constexpr std::int32_t kServerLog = 32;  // the most recent lines
+inline constexpr std::int32_t kDocuments = kMetrics | kHistory | kServerLog;
+}  // namespace status_section
+
 struct NodeStatusRequest {
   static constexpr ApiKey kApi = ApiKey::node_status;
   static constexpr bool kIsRequest = true;
@@ -29,11 +43,13 @@ struct NodeStatusRequest {
   // responds when the canaries are committed or after a timeout. Release 0.2.0 ignores this field.
   Array<std::int32_t> canary_groups{};
   std::int32_t canary_ms = 0;
+  std::int32_t sections = 0;  // bits of status_section; release 0.3.0 ignores this field
 
   static void describe(auto&, auto&) {}
   static void describe_tagged(auto& field, auto& self) {
     field(0, "canary_groups", self.canary_groups, {.since = 0});
     field(1, "canary_ms", self.canary_ms, {.since = 0});
+    field(2, "sections", self.sections, {.since = 0});
   }
 };
 
@@ -181,6 +197,64 @@ struct NodeStatusResponse {
     }
   };
 
+  // A data core. Core i owns the Raft groups whose id modulo the number of cores is i.
+  struct Core {
+    std::int32_t cpu = -1;        // -1 if the thread is not pinned
+    std::int32_t numa_node = -1;  // -1 if the thread is not pinned
+    std::int64_t cpu_us = -1;     // the thread's CPU time since startup
+    std::int64_t connections = 0;
+    bool spins = false;  // the thread polls while it is idle, so its CPU time does not show its load
+
+    static void describe(auto& field, auto& self) {
+      field("cpu", self.cpu);
+      field("numa_node", self.numa_node);
+      field("cpu_us", self.cpu_us);
+      field("connections", self.connections);
+      field("spins", self.spins);
+    }
+  };
+
+  // An effective setting of the node, under its standard name.
+  struct Setting {
+    String name{};
+    NullableString value{};          // null for a secret
+    NullableString default_value{};  // null for a secret
+    std::int8_t source = 0;          // Kafka's ConfigSource: 2 this node, 3 all nodes, 4 file, 5 default
+    bool read_only = false;
+    String documentation{};
+
+    static void describe(auto& field, auto& self) {
+      field("name", self.name);
+      field("value", self.value, {.nullable_since = 0});
+      field("default_value", self.default_value, {.nullable_since = 0});
+      field("source", self.source);
+      field("read_only", self.read_only);
+      field("documentation", self.documentation);
+    }
+  };
+
+  // The number of retained offsets of a topic that hold an abort marker instead of a record.
+  struct AbortMarkers {
+    String topic{};
+    std::int64_t count = 0;
+
+    static void describe(auto& field, auto& self) {
+      field("topic", self.topic);
+      field("count", self.count);
+    }
+  };
+
+  // A text for a debug bundle.
+  struct Document {
+    std::int32_t section = 0;
+    Bytes content{};
+
+    static void describe(auto& field, auto& self) {
+      field("section", self.section);
+      field("content", self.content);
+    }
+  };
+
   ErrorCode error_code = ErrorCode::none;
   std::int32_t node_id = 0;
   String cluster_id{};
@@ -216,6 +290,25 @@ struct NodeStatusResponse {
   std::int32_t datagram_links = 0;  // links to other nodes that use the datagram path now
   Array<ListenerCertificate> listener_certificates{};
 
+  // Release 0.3.0 reports none of the following fields. The first four are totals since startup.
+  std::int64_t produced_records = -1;
+  std::int64_t produced_bytes = -1;
+  std::int64_t fetched_bytes = -1;
+  std::int64_t cpu_us = -1;
+  std::int64_t memory_bytes = -1;        // resident memory
+  std::int64_t memory_limit_bytes = -1;  // the machine's memory, or the cgroup's limit if that is lower
+  std::int32_t cpus = -1;                // the number of CPUs on which the node's threads may run
+  Array<Core> core_usage{};
+  String console_listen{};  // the bind address; empty if the node does not serve the console
+  bool console_tls = false;
+  std::int32_t sections = 0;         // the requested sections that this response has
+  std::int32_t denied_sections = 0;  // the requested sections for which the client lacks permission
+  Array<Setting> settings{};
+  Array<DescribeClientsResponse::Client> clients{};  // the connected clients of all listeners
+  std::int64_t clients_dropped = 0;                  // the entries that did not fit into `clients`
+  Array<AbortMarkers> abort_markers{};               // only the topics that have some
+  Array<Document> documents{};
+
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
     field("node_id", self.node_id);
@@ -244,6 +337,23 @@ struct NodeStatusResponse {
     field(15, "lane", self.datagram_path, {.since = 0});
     field(16, "lane_links", self.datagram_links, {.since = 0});
     field(17, "listener_certificates", self.listener_certificates, {.since = 0});
+    field(18, "produced_records", self.produced_records, {.since = 0});
+    field(19, "produced_bytes", self.produced_bytes, {.since = 0});
+    field(20, "fetched_bytes", self.fetched_bytes, {.since = 0});
+    field(21, "cpu_us", self.cpu_us, {.since = 0});
+    field(22, "memory_bytes", self.memory_bytes, {.since = 0});
+    field(23, "memory_limit_bytes", self.memory_limit_bytes, {.since = 0});
+    field(24, "cpus", self.cpus, {.since = 0});
+    field(25, "core_usage", self.core_usage, {.since = 0});
+    field(26, "console_listen", self.console_listen, {.since = 0});
+    field(27, "console_tls", self.console_tls, {.since = 0});
+    field(28, "sections", self.sections, {.since = 0});
+    field(29, "denied_sections", self.denied_sections, {.since = 0});
+    field(30, "settings", self.settings, {.since = 0});
+    field(31, "clients", self.clients, {.since = 0});
+    field(32, "clients_dropped", self.clients_dropped, {.since = 0});
+    field(33, "abort_markers", self.abort_markers, {.since = 0});
+    field(34, "documents", self.documents, {.since = 0});
   }
 };
 

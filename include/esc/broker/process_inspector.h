@@ -1,0 +1,27 @@
+// The interface through which NodeStatus reports facts about the process, which a broker cannot read itself.
+// All cores of a node share one instance.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "esc/base/ids.h"
+#include "esc/wire/api/node_status.h"
+
+namespace esc::broker {
+
+class ProcessInspector {
+ public:
+  virtual ~ProcessInspector() = default;
+  // Sets the fields for CPU, memory and the console's address. Any core may call it.
+  virtual void describe_process(wire::NodeStatusResponse& response) const = 0;
+  // Returns the placement and CPU time of a core. Only that core may call it.
+  [[nodiscard]] virtual wire::NodeStatusResponse::Core describe_core(CoreId core) const = 0;
+  // Renders one of wire::status_section::kDocuments. This is too slow for a data core. `nodes` has the ids of
+  // the cluster's nodes.
+  [[nodiscard]] virtual std::string document(std::int32_t section,
+                                             std::span<const std::int32_t> nodes) const = 0;
+};
+
+}  // namespace esc::broker

@@ -1,0 +1,161 @@
+#include "status_sections.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "../core/access.h"
+#include "../core/every_core.h"
+#include "../core/request_fields.h"
+#include "../requests/clients.h"
+#include "../requests/connection.h"
+#include "../requests/respond.h"
+#include "esc/base/setting_aliases.h"
+#include "esc/broker/process_inspector.h"
+#include "shown_settings.h"
+
+namespace esc::broker {
+namespace {
+
+namespace section = wire::status_section;
+
+constexpr std::int32_t kKnownSections =
+    section::kSettings | section::kClients | section::kAbortMarkers | section::kDocuments;
+
+// ACLs cannot filter the server log, which also has the audit log and the causes of failed authentications.
+std::int32_t allowed_sections(CoreContext& context, const Request& request) {
+  const Access access(context, request);
+  const auto may = [&](auth::Operation operation) {
+    return access.allows(operation, auth::ResourceType::cluster, auth::kClusterName);
+  };
+  const bool is_open = access.unlimited() && request.connection != nullptr &&
+                       !context.options().rules_of(request.connection->listener()).requires_authentication;
+  return section::kAbortMarkers | (may(auth::Operation::describe_configs) ? section::kSettings : 0) |
+         (may(auth::Operation::alter) ? section::kClients : 0) |
+         (request.client().administrator || is_open ? section::kDocuments : 0);
+}
+
+std::map<std::string, std::int64_t> count_abort_markers(CoreContext& context) {
+  std::map<std::string, std::int64_t> counts;
+  for (std::uint32_t id = 0; id < context.options().groups; ++id) {
+    const replica::RaftGroup* const group = context.group(RaftGroupId(id));
+    if (group == nullptr) continue;
+    for (const replica::Partition* partition : group->partitions()) {
+      const auto& aborted = partition->memory().transactions.aborted;
+      if (aborted.empty() || partition->deleted()) continue;
+      const auto first = std::ranges::lower_bound(aborted, partition->log_start_offset(), {},
+                                                  &replica::AbortedTransaction::marker);
+      if (first != aborted.end()) counts[partition->identity().topic] += aborted.end() - first;
+    }
+  }
+  return counts;
+}
+
+struct DocumentCall : SideCall {
+  const ProcessInspector* inspector = nullptr;
+  std::vector<std::int32_t> nodes;
+  SharedSections sections;
+  std::function<void(SharedSections)> then;
+};
+
+void render_documents(CoreContext& context, SharedSections sections,
+                      std::function<void(SharedSections)> done) {
+  if ((sections->collected & section::kDocuments) == 0) return done(std::move(sections));
+  auto call = std::make_unique<DocumentCall>();
+  call->inspector = context.options().inspector;
+  for (const NodeView& node : context.cluster().nodes()) call->nodes.push_back(to_wire(node.record.node));
+  call->sections = std::move(sections);
+  call->then = std::move(done);
+  call->run = [](SideCall& base) {
+    const auto& self = static_cast<DocumentCall&>(base);
+    for (const std::int32_t each : {section::kMetrics, section::kHistory, section::kServerLog}) {
+      if ((self.sections->collected & each) != 0)
+        self.sections->documents[each] = self.inspector->document(each, self.nodes);
+    }
+  };
+  call->done = [](SideCall& base, Broker&) {
+    const std::unique_ptr<DocumentCall> self(&static_cast<DocumentCall&>(base));
+    self->then(self->sections);
+  };
+  context.router().send_to_side_thread(*call.release());
+}
+
+std::vector<wire::NodeStatusResponse::Setting> list_settings(const std::vector<Setting>& settings) {
+  std::vector<wire::NodeStatusResponse::Setting> listed;
+  for (const Setting& setting : settings) {
+    listed.push_back({.name = standard_setting_name(setting.key),
+                      .source = std::to_underlying(setting.layers.front().source),
+                      .read_only = setting.read_only,
+                      .documentation = setting.documentation});
+    if (setting.secret) continue;
+    const Setting::Layer& last = setting.layers.back();
+    listed.back().value = std::string_view(setting.layers.front().value);
+    listed.back().default_value = last.source == Source::built_in ? std::string_view(last.value) : "";
+  }
+  std::ranges::sort(listed, {}, &wire::NodeStatusResponse::Setting::name);
+  return listed;
+}
+
+}  // namespace
+
+void collect_sections(Broker& broker, const Request& request, std::int32_t requested,
+                      std::function<void(SharedSections)> done) {
+  CoreContext& context = broker.context();
+  const auto sections = std::make_shared<StatusSections>();
+  sections->requested = requested & kKnownSections;
+  if (context.options().inspector == nullptr) sections->requested &= ~section::kDocuments;
+  if (sections->requested == 0) return done(sections);
+  sections->collected = sections->requested & allowed_sections(context, request);
+  ask_every_core(
+      context.router(),
+      [wanted = sections->collected](Broker& target) {
+        StatusSections part;
+        if ((wanted & section::kClients) != 0) part.clients = target.clients().connected();
+        if ((wanted & section::kAbortMarkers) != 0)
+          part.abort_markers = count_abort_markers(target.context());
+        return part;
+      },
+      [&context, sections, done = std::move(done)](const auto& cores) {
+        for (const auto& core : cores) {
+          sections->clients.add(core.answer.clients);
+          for (const auto& [topic, count] : core.answer.abort_markers)
+            sections->abort_markers[topic] += count;
+        }
+        render_documents(context, sections, done);
+      });
+}
+
+void respond_with_sections(Broker& broker, Request& request, wire::NodeStatusResponse response,
+                           const StatusSections& sections) {
+  CoreContext& context = broker.context();
+  response.sections = sections.collected & allowed_sections(context, request);
+  response.denied_sections = sections.requested & ~response.sections;
+  const auto has = [&](std::int32_t bit) { return (response.sections & bit) != 0; };
+
+  const std::vector<Setting> settings =
+      has(section::kSettings) ? settings_of_node(context, true) : std::vector<Setting>();
+  const auto listed_settings = list_settings(settings);
+  response.settings = listed_settings;
+
+  const auto clients = sections.clients.listed(context.env().clock.now());
+  if (has(section::kClients)) {
+    response.clients = clients;
+    response.clients_dropped = static_cast<std::int64_t>(sections.clients.dropped());
+  }
+
+  const Access access(context, request);
+  std::vector<wire::NodeStatusResponse::AbortMarkers> markers;
+  for (const auto& [topic, count] : sections.abort_markers) {
+    if (access.allows(auth::Operation::describe, auth::ResourceType::topic, topic))
+      markers.push_back({topic, count});
+  }
+  response.abort_markers = markers;
+
+  std::vector<wire::NodeStatusResponse::Document> documents;
+  for (const auto& [bit, text] : sections.documents) {
+    if (has(bit)) documents.push_back({bit, as_bytes(text)});
+  }
+  response.documents = documents;
+  broker.request_manager().respond(request, response);
+}
+
+}  // namespace esc::broker
