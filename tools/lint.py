@@ -18,7 +18,7 @@ import pinned
 
 ROOT = pinned.ROOT
 LIST = ROOT / "tools" / "unlinted.txt"
-ELSEWHERE = {"build", ".git", "node_modules", "__pycache__", ".cache"}
+ELSEWHERE = {"build", "dist", ".git", "node_modules", "__pycache__", ".cache"}
 
 
 def sources(*suffixes: str) -> list[str]:

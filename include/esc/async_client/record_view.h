@@ -45,15 +45,6 @@ struct RecordView {
     for (const auto& [name, content] : headers) bytes += name.size() + content.value_or("").size();
     return bytes;
   }
-  // Returns true if the key, the value or a header value contains `text`.
-  [[nodiscard]] bool has(std::string_view text) const {
-    const auto within = [text](const Bytes& bytes) { return bytes && bytes->contains(text); };
-    if (within(key) || within(value)) return true;
-    for (const auto& [name, content] : headers) {
-      if (within(content)) return true;
-    }
-    return false;
-  }
 };
 
 }  // namespace esc::async_client

@@ -2,7 +2,7 @@
 import { Binary } from 'lucide-react'
 import { useMemo, useRef, useState } from 'react'
 
-import { dump } from '../bytes/known'
+import { dump } from '../bytes/raw'
 import { UNKNOWN_KIND } from '../bytes/shape'
 import { bytes as size } from '../lib/format'
 import { Button } from '../ui/Button'

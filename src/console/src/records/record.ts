@@ -1,6 +1,6 @@
 // Conversions for keys, values and headers, which the node sends as text or base64.
 import { request, segment, query } from '../lib/http'
-import { textOf } from '../bytes/value'
+import { textOf } from '../bytes/raw'
 import type { Bytes, KafkaRecord, RecordPage } from './api'
 
 const ESCAPE = '\u001b' // starts a terminal escape sequence
