@@ -50,6 +50,14 @@ std::vector<std::byte> assignment_of(const ConsumerMember& member, const Topics&
   return write_assignment(member.assigned, version, topics);
 }
 
+// Kafka Streams, for example, sends its tasks as user data, which the coordinator's assignments lack. Some
+// clients also attach user data to the standard assignors, but work without it.
+bool needs_own_assignor(const Member& member, std::string_view assignor, const Topics& topics) {
+  const bool is_standard = assignor == "range" || assignor == "roundrobin" || assignor == "sticky" ||
+                           assignor == "cooperative-sticky";
+  return !is_standard && has_user_data(member.assignment, topics);
+}
+
 }  // namespace
 
 // --- Requests ---
@@ -181,6 +189,12 @@ std::expected<ConsumerGroup*, Rejection> Coordinator::upgrade(Live& classic, Nan
       return std::unexpected(
           Rejection{ErrorCode::inconsistent_group_protocol,
                     "the group has classic members that do not use the standard consumer protocol"});
+    }
+    if (needs_own_assignor(member, protocol.name, *topics_)) {
+      settle(classic);
+      return std::unexpected(Rejection{
+          ErrorCode::group_id_not_found,
+          "the group has classic members with a custom assignor; stop them, or use another group id"});
     }
     ConsumerMember& taken = stored.consumers[id];
     static_cast<Member&>(taken) = member;

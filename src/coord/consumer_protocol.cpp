@@ -125,6 +125,13 @@ Partitions read_assignment(ByteView assignment, const Topics& topics) {
   return read_partitions(reader, topics);
 }
 
+bool has_user_data(ByteView assignment, const Topics& topics) {
+  Reader reader(assignment);
+  (void)reader.number<std::int16_t>();
+  (void)read_partitions(reader, topics);
+  return reader.number<std::int32_t>() > 0;
+}
+
 Partitions assigned_partitions(const StoredGroup& group, const Topics& topics) {
   std::set<TopicPartition> all;
   for (const auto& [id, member] : group.consumers) {

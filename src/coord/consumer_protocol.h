@@ -27,5 +27,6 @@ struct Subscription {
                                                       const Topics& topics);
 // Returns the assigned partitions, omitting those of unknown topics.
 [[nodiscard]] Partitions read_assignment(ByteView assignment, const Topics& topics);
+[[nodiscard]] bool has_user_data(ByteView assignment, const Topics& topics);
 
 }  // namespace esc::coord

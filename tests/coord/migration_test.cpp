@@ -141,6 +141,26 @@ TEST_F(Migration, a_group_whose_members_are_no_consumers_stays_as_it_is) {
   }
 }
 
+TEST_F(Migration, user_data_of_a_custom_assignor_prevents_the_conversion) {
+  const auto convert = [](const char* assignor, const std::string& assigned) {
+    MixedWorld own;
+    const Token joined = own.join("g", {.version = 3, .protocols = {{assignor, subscription("orders", {})}}});
+    const std::string id = own.answer(joined).member_id;
+    EXPECT_EQ(own.code(own.sync("g", id, own.answer(joined).generation, {{id, assigned}})), ErrorCode::none);
+    Consumer young{.id = "young"};
+    const ErrorCode code = own.beat(young);
+    EXPECT_EQ(own.coordinator.describe("g").assigned_here, code == ErrorCode::none);
+    return code;
+  };
+  const std::string plain = assignment("orders", everything);
+  std::string with_data = plain.substr(0, plain.size() - 4);
+  put(with_data, std::int32_t{5});
+  with_data += "tasks";
+  EXPECT_EQ(convert("stream", with_data), ErrorCode::group_id_not_found);
+  EXPECT_EQ(convert("custom", plain), ErrorCode::none);
+  EXPECT_EQ(convert("cooperative-sticky", with_data), ErrorCode::none);
+}
+
 TEST_F(Migration, a_static_member_may_change_its_protocol) {
   Classic old{.instance = "one"};
   Consumer other{.id = "other"};
