@@ -75,7 +75,7 @@ def send(hand: Hand) -> None:
 
 def see_lag(hand: Hand) -> None:
     hand.click("link", "Consumer groups")
-    hand.page.get_by_role("row").filter(has_text=GROUP).wait_for()
+    hand.page.get_by_role("group", name="Consumer groups", exact=True).get_by_role("row").filter(has_text=GROUP).wait_for()
 
 
 def reset(hand: Hand) -> None:

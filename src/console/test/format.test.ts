@@ -27,9 +27,9 @@ test('axis ticks cover the data and have distinct labels', () => {
 
 test('zooming drops the time before the first value and keeps later gaps', () => {
   const history = (rate: Values, begin = 0): History => ({ begin, step_ms: 60_000, points: rate.length, series: { rate }, nodes: [], marks: [] })
-  deepEqual(zoomed(history([null, null, 1, null, 3]), 10), history([1, null, 3], 120_000))
-  deepEqual(zoomed(history([1, 2, 3, 4]), 2), history([2, 3, 4], 60_000))
-  deepEqual(zoomed(history([null, null, null]), 10), history([null, null], 60_000))
+  deepEqual(zoomed(history([null, null, 1, null, 3])), history([1, null, 3], 120_000))
+  deepEqual(zoomed(history([0, 2, 3, 4])), history([0, 2, 3, 4]))
+  deepEqual(zoomed(history([null, null, null])), history([null, null], 60_000))
 })
 
 test('the consume command matches the view and is safe in a shell', () => {

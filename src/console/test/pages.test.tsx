@@ -10,7 +10,9 @@ import type { History } from '../src/charts/history'
 import type { ClusterState } from '../src/cluster/api'
 import { ConnectionContext } from '../src/cluster/context'
 import { MISSING } from '../src/lib/format'
-import { AttentionList } from '../src/overview/AttentionList'
+import type { NodeDetails } from '../src/nodes/api'
+import { Details } from '../src/nodes/DetailsTab'
+import { AttentionList, NextSteps } from '../src/overview/AttentionList'
 import { OverviewPage } from '../src/overview/OverviewPage'
 import type { KafkaRecord } from '../src/records/api'
 import { RecordRow } from '../src/records/RecordRow'
@@ -77,9 +79,9 @@ test('a warning links to its consumer group and topics', () => {
   const topics = [{ topic: 'orders', lag_events: 1200, unread: [3, 5], unread_partitions: 7 }]
   const item = { level: 'warn' as const, kind: 'partitions_unread', sentence: 'Some partitions are unassigned.', next: 'Read.', commands: [], group: 'billing', topics }
   const disk = { level: 'bad' as const, kind: 'disk_fills', sentence: 'It is full.', next: 'Look.', commands: [], node: 2 }
-  const page = <AttentionList items={[item, disk]} />
-  shows(page, 'href="#/groups/billing"', 'href="#/topics/orders/readers"', '1,200 records behind; no member is assigned to partitions 3, 5 and 5 others')
-  shows(page, 'href="#/topics?sort=-bytes_per_day"')
+  const page = <AttentionList items={[item, disk]} summaries={[]} muted={[]} muted_count={0} notes={[]} />
+  shows(<NextSteps {...item} />, 'href="#/topics/orders/readers"', '1,200 records behind; no member is assigned to partitions 3, 5 and 5 others')
+  shows(page, 'href="#/groups/billing"', 'href="#/topics?sort=-bytes_per_day"')
 })
 
 test('only sortable columns have a header button', () => {
@@ -96,15 +98,23 @@ test('a value whose refresh failed is marked as stale', () => {
 
 test('the overview renders before the history arrives', () => {
   const disk = { total_bytes: 4, free_bytes: 1 }
-  const node = { id: 1, address: 'a:1', answers: true, leaving: false, version: '1', uptime_ms: 1, cores: 1, disk, disks: [], leads: 1, behind_entries: 0 }
+  const node = { id: 1, address: 'a:1', answers: true, leaving: false, version: '1', uptime_ms: 1, disk, disks: [], leads: 1, behind_entries: 0 }
+  const machine = { peer_address: 'a:2', rack: null, cpus: 2, memory_limit_bytes: null, load: { memory_bytes: 2048 } }
   const state: ClusterState = {
-    ...{ at: 0, level: 'warn', sentence: 'A disk is nearly full.', trouble: [], notes: [], cluster_id: 'c', node: 1, nodes: [node] },
-    ...{ groups: [], topics: 3, partitions: 3, events: 5, events_per_second: 0, p99_ms: null, log: [], kafka: 'a:1', may_change: true },
+    ...{ at: 0, level: 'warn', sentence: 'A disk is nearly full.', trouble: ['node 1 is slow'], notes: [], cluster_id: 'c', node: 1, nodes: [{ ...node, ...machine }] },
+    ...{ groups: [], topics: 3, partitions: 3, internal_topics: 1, internal_partitions: 1, load: {}, log: [], kafka: 'a:1', may_change: true },
   }
   const page = (
     <ConnectionContext value={{ state, error: '' }}>
       <OverviewPage />
     </ConnectionContext>
   )
-  shows(page, 'A disk is nearly full.', '75%', '>Up<')
+  shows(page, 'A disk is nearly full.', 'Node 1 is slow.', 'Topics</dt><dd>2<', '75%', '2 KiB', '>Up<')
+})
+
+test('a node page explains why a list is missing', () => {
+  const node: NodeDetails = { id: 3, version: '0.2.0', data_cores: [], settings: null, clients: null, clients_dropped: 0, denied: [] }
+  shows(<Details node={node} tab="configuration" />, 'runs release 0.2.0')
+  shows(<Details node={{ ...node, data_cores: null }} tab="cores" />, 'does not respond')
+  shows(<Details node={{ ...node, denied: ['clients'] }} tab="clients" />, 'DescribeConfigs')
 })

@@ -5,6 +5,7 @@ import type { ReactNode } from 'react'
 import { AccessPage } from '../access/AccessPage'
 import { GroupPage } from '../groups/GroupPage'
 import { GroupsPage } from '../groups/GroupsPage'
+import { NodePage } from '../nodes/NodePage'
 import { NodesPage } from '../nodes/NodesPage'
 import { OverviewPage } from '../overview/OverviewPage'
 import { TopicPage } from '../topics/TopicPage'
@@ -23,6 +24,6 @@ export const SECTIONS: Section[] = [
   OVERVIEW,
   { path: 'topics', title: 'Topics', icon: Layers, page: (name, tab = '') => (name ? <TopicPage name={name} tab={tab} /> : <TopicsPage />) },
   { path: 'groups', title: 'Consumer groups', icon: Users, page: (name) => (name ? <GroupPage name={name} /> : <GroupsPage />) },
-  { path: 'nodes', title: 'Nodes', icon: Server, page: () => <NodesPage /> },
+  { path: 'nodes', title: 'Nodes', icon: Server, page: (id, tab = '') => (id ? <NodePage id={id} tab={tab} /> : <NodesPage />) },
   { path: 'access', title: 'Access', icon: ShieldCheck, page: () => <AccessPage /> },
 ]

@@ -3,7 +3,7 @@ import type uPlot from 'uplot'
 
 import { MISSING, time } from '../lib/format'
 import './charts.css'
-import { marksAt, type History, type Series } from './history'
+import { marksAt, marksInRange, type History, type Series } from './history'
 import { COLORS, createPlot } from './plot'
 import { UNITS, type UnitName } from './units'
 
@@ -11,7 +11,9 @@ interface ChartProps {
   title: string
   unit: UnitName
   history: History // provides the time axis and the marks
-  series: Series[]
+  series: Series[] // the curves are redrawn when `history` changes
+  prominent?: boolean // shows the latest values in large type above the plot
+  empty?: string | undefined // the text for a range without values
 }
 
 const TOOLTIP_MARKS = 3
@@ -55,10 +57,11 @@ function Plot(props: ChartProps & { hidden: string[] }) {
     plot.current = created
     return () => created.destroy()
   }, [unit, series.length])
-  useEffect(() => {
+  const draw = useEffectEvent(() => {
     const times = Array.from({ length: history.points }, (_, index) => timeAt(history, index))
     plot.current?.setData([times, ...series.map(({ label, values }) => (values && !hidden.includes(label) ? values : times.map(() => null)))])
-  }, [unit, history, series, hidden])
+  })
+  useEffect(() => draw(), [unit, history, series.length, hidden])
 
   const last = history.points - 1
   const index = Math.min(cursor ?? last, last)
@@ -92,28 +95,30 @@ function Plot(props: ChartProps & { hidden: string[] }) {
 
 // A time series panel. The legend shows the latest values, and a click on it hides a series.
 export function Chart(props: ChartProps) {
-  const { title, unit, history, series } = props
+  const { title, unit, history, series, prominent, empty = 'No data in this time range' } = props
   const [hidden, setHidden] = useState<string[]>([])
   const toggle = (label: string) => setHidden(hidden.includes(label) ? hidden.filter((each) => each !== label) : [...hidden, label])
   const hasData = series.some(({ values }) => values?.some((value) => value !== null))
-  const marks = history.marks.filter(({ at }) => hasData && at >= history.begin)
+  const marks = hasData ? marksInRange(history) : []
+  const legend = (
+    <div className="legend row">
+      {series.map(({ label, values, current = values?.at(-1) ?? values?.at(-2) }, index) => (
+        <button key={label} type="button" aria-pressed={!hidden.includes(label)} onClick={() => toggle(label)}>
+          <Swatch index={index} /> {label} <strong className="numeric">{formatted(unit, current)}</strong>
+        </button>
+      ))}
+    </div>
+  )
   return (
-    <figure className="chart panel">
+    <figure className={prominent ? 'chart panel prominent' : 'chart panel'}>
       <figcaption className="row">
         <strong className="grow">{title}</strong>
         {marks.some(({ kind }) => kind === 'election') && <small className="mark neutral">Election</small>}
         {marks.some(({ kind }) => kind === 'lost') && <small className="mark bad">Node failure</small>}
       </figcaption>
-      {hasData ? <Plot {...props} hidden={hidden} /> : <p className="plot no-data">No data in this time range</p>}
-      {hasData && (
-        <div className="legend row">
-          {series.map(({ label, values }, index) => (
-            <button key={label} type="button" aria-pressed={!hidden.includes(label)} onClick={() => toggle(label)}>
-              <Swatch index={index} /> {label} <strong className="numeric">{formatted(unit, values?.at(-1) ?? values?.at(-2))}</strong>
-            </button>
-          ))}
-        </div>
-      )}
+      {prominent && legend}
+      {hasData ? <Plot {...props} hidden={hidden} /> : <p className="plot no-data">{empty}</p>}
+      {hasData && !prominent && legend}
     </figure>
   )
 }

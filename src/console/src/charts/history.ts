@@ -13,31 +13,30 @@ export interface History {
   points: number
   series: Record<string, Values>
   nodes?: { id: number; series: Record<string, Values> }[]
+  groups?: { group: string; series: Record<string, Values> }[]
   marks: { at: number; kind: string; text: string }[]
 }
 
-const SHORTEST = { value: '10m', label: '10 min', minutes: 10 }
+const MINUTE_MS = 60_000
+const SHORTEST = { value: '10m', label: '10 min', minutes: 10, pollMs: 5000 }
 
 export const RANGES = [
   SHORTEST,
-  { value: '1h', label: '1 h', minutes: 60 },
-  { value: '6h', label: '6 h', minutes: 360 },
-  { value: '24h', label: '24 h', minutes: 1440 },
+  { value: '1h', label: '1 h', minutes: 60, pollMs: 15_000 },
+  { value: '6h', label: '6 h', minutes: 360, pollMs: MINUTE_MS },
+  { value: '24h', label: '24 h', minutes: 1440, pollMs: MINUTE_MS },
 ]
-
-const MINUTE_MS = 60_000
-const SHORTEST_POLL_MS = 5000
 
 export function useRange() {
   const selected = useRoute().parameters.get('range')
   return RANGES.find(({ value }) => value === selected) ?? SHORTEST
 }
 
-// Keeps the last `minutes` and drops the time before the first value, so that a new cluster's curves fill their charts.
-export function zoomed(history: History, minutes: number): History {
+// Drops the time before the first value, so that a new cluster's curves fill their charts.
+export function zoomed(history: History): History {
   const { begin, step_ms: step, points, nodes = [] } = history
   const all = [history, ...nodes].flatMap(({ series }) => Object.values(series))
-  let start = Math.max(0, points - 1 - Math.ceil((minutes * MINUTE_MS) / step))
+  let start = 0
   while ((points - 1 - start) * step > MINUTE_MS && all.every((values) => values[start] === null)) ++start
   const slice = (series: History['series']) => Object.fromEntries(Object.entries(series).map(([name, values]) => [name, values.slice(start)]))
   return {
@@ -50,20 +49,30 @@ export function zoomed(history: History, minutes: number): History {
 }
 
 export function useHistory(subject: { topic?: string; group?: string } = {}): Polled<History> {
-  const { minutes } = useRange()
+  const { minutes, pollMs } = useRange()
   const shortest = minutes === SHORTEST.minutes
-  const polled = usePolled<History>(`/api/history?${query({ ...subject, hours: Math.ceil(minutes / 60) })}`, shortest ? SHORTEST_POLL_MS : MINUTE_MS)
-  const value = useMemo(() => (polled.value && shortest ? zoomed(polled.value, minutes) : polled.value), [polled.value, shortest, minutes])
+  const polled = usePolled<History>(`/api/history?${query({ ...subject, minutes })}`, pollMs)
+  const value = useMemo(() => (polled.value && shortest ? zoomed(polled.value) : polled.value), [polled.value, shortest])
   return { ...polled, value }
 }
 
 export interface Series {
   label: string
   values: Values | undefined
+  current?: number | null // replaces the last point in the legend
+}
+
+export function lastKnown(values: Values | undefined): number | null {
+  return values?.filter((value) => value !== null).at(-1) ?? null
 }
 
 export function perNode(history: History, name: string): Series[] {
   return (history.nodes ?? []).map(({ id, series }) => ({ label: `Node ${id}`, values: series[name] }))
+}
+
+// The newest marks can be later than the last data point.
+export function marksInRange({ marks, begin, step_ms: step, points }: History): History['marks'] {
+  return marks.filter(({ at }) => at >= begin && at < begin + points * step)
 }
 
 // Returns the marks within the interval of a data point.

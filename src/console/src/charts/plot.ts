@@ -3,7 +3,7 @@ import uPlot from 'uplot'
 import 'uplot/dist/uPlot.min.css'
 
 import { onThemeChange } from '../ui/theme'
-import type { History } from './history'
+import { marksInRange, type History } from './history'
 import { ticks, UNITS, type UnitName } from './units'
 
 export const COLORS = 7 // the number of --series-N tokens
@@ -23,7 +23,7 @@ function axes(unit: UnitName, fontPx: number): uPlot.Axis[] {
     {
       ...common,
       size: 2 * fontPx,
-      space: 7 * fontPx,
+      space: 6 * fontPx,
       grid: { show: false },
       values: (_plot, times, _axis, _space, step) => times.map((ms) => new Date(ms).toLocaleTimeString('en-GB').slice(0, step < 60_000 ? 8 : 5)),
     },
@@ -48,12 +48,13 @@ function curve(index: number, filled: boolean): uPlot.Series {
   return { stroke, width: 1.5, points: { show: false, filter: isolatedPoints, fill: stroke }, ...(filled && { fill: () => `${stroke()}1c` }) }
 }
 
-function drawMarks(plot: uPlot, { marks, begin, step_ms: step }: History) {
+function drawMarks(plot: uPlot, history: History) {
+  const { begin, step_ms: step } = history
   const { ctx, bbox } = plot
   ctx.save()
   ctx.lineWidth = uPlot.pxRatio
   ctx.setLineDash([3 * uPlot.pxRatio])
-  const failuresLast = marks.filter(({ at }) => at >= begin).sort((a, b) => Number(a.kind === 'lost') - Number(b.kind === 'lost'))
+  const failuresLast = marksInRange(history).sort((a, b) => Number(a.kind === 'lost') - Number(b.kind === 'lost'))
   for (const { at, kind } of failuresLast) {
     const x = Math.round(plot.valToPos(at - ((at - begin) % step), 'x', true)) + 0.5
     ctx.strokeStyle = token(kind === 'lost' ? '--bad' : '--muted')

@@ -3,15 +3,25 @@ export interface Disk {
   free_bytes: number
 }
 
+type TrafficSeries = 'events_per_second' | 'bytes_in_per_second' | 'bytes_out_per_second' | 'p50_ms' | 'p99_ms' | 'behind_ms'
+type ResourceSeries = 'cpu_percent' | 'memory_bytes' | 'connections' | 'disk_used_bytes' | 'disk_free_bytes'
+
+// The latest value of each series in the history.
+export type Load = Partial<Record<TrafficSeries | ResourceSeries, number | null>>
+
 export interface NodeState {
   id: number
   address: string
+  peer_address: string | null
+  rack: string | null
   console_url?: string | null // null if the node is down or its console is not reachable from other machines
   answers: boolean
   leaving: boolean
   version: string
   uptime_ms: number
-  cores: number
+  cpus: number | null
+  memory_limit_bytes: number | null
+  load: Load
   disk: Disk | null // the disk of the data directory
   disks: (Disk & { directory: string })[]
   leads: number
@@ -41,9 +51,9 @@ export interface ClusterState {
   groups: RaftGroup[]
   topics: number | null
   partitions: number
-  events: number
-  events_per_second: number
-  p99_ms: number | null
+  internal_topics: number | null
+  internal_partitions: number | null
+  load: Load
   log: { at: number; text: string }[]
   kafka: string
   may_change: boolean

@@ -107,3 +107,9 @@ export function positionArgument(text: string): string {
   const word = text.trim().replace(/ ago$/, '')
   return parseDuration(word) === undefined ? (parsePosition(word) ?? word) : word
 }
+
+// Returns true if each word of a list's filter occurs in one of the fields, ignoring case.
+export function matchesFilter(filter: string, fields: string[]): boolean {
+  const text = fields.join(' ').toLowerCase()
+  return filter.toLowerCase().split(/\s+/).every((word) => text.includes(word))
+}

@@ -1,44 +1,46 @@
-import type { Disk, NodeState } from '../cluster/api'
-import { useCluster } from '../cluster/context'
-import { bytes, count, duration, MISSING, percent } from '../lib/format'
-import { Badge, Meter } from '../ui/Status'
+import type { NodeState } from '../cluster/api'
+import { bytes, count, duration, MISSING, percent, type Format } from '../lib/format'
 import { Table, type Column } from '../ui/Table'
+import { disksOf, DiskUsage, NodeBadge, NodeLink } from './cells'
 
-function NodeBadge({ node }: { node: NodeState }) {
-  if (useCluster().stale) return <Badge>Unknown</Badge>
-  if (!node.answers) return <Badge tone="bad">Unreachable</Badge>
-  return node.leaving ? <Badge tone="warn">Decommissioning</Badge> : <Badge tone="ok">Up</Badge>
+function measured(title: string, format: Format, value: (node: NodeState) => number | null | undefined): Column<NodeState> {
+  return { title, kind: 'numeric', cell: (node) => format(node.answers ? value(node) : null) }
 }
 
-function DiskUsage({ disk, directory }: { disk: Disk; directory?: string }) {
-  const used = 100 - (100 * disk.free_bytes) / disk.total_bytes
-  return (
-    <div>
-      <Meter percent={used} tone={used >= 90 ? 'warn' : 'info'} /> {percent(used)}{' '}
-      <small>
-        {bytes(disk.free_bytes)} free{directory && ` at ${directory}`}
-      </small>
-    </div>
-  )
-}
+const identity: Column<NodeState>[] = [
+  { title: 'Node', cell: ({ id }) => <NodeLink id={id} /> },
+  { title: 'State', cell: (node) => <NodeBadge node={node} /> },
+]
 
-function disks(node: NodeState) {
-  if (node.disks.length > 1) return node.disks.map((disk) => <DiskUsage key={disk.directory} disk={disk} directory={disk.directory} />)
-  return node.disk ? <DiskUsage disk={node.disk} /> : MISSING
-}
+const resources: Column<NodeState>[] = [
+  measured('CPU', percent, ({ load }) => load.cpu_percent),
+  measured('Memory', bytes, ({ load }) => load.memory_bytes),
+  { title: 'Disk', kind: 'numeric', cell: (node) => <DiskUsage disks={disksOf(node)} /> },
+]
+
+const summaryColumns = [
+  ...identity,
+  measured('Records/s', count, ({ load }) => load.events_per_second),
+  measured('Produce p99', duration, ({ load }) => load.p99_ms),
+  ...resources,
+]
 
 const columns: Column<NodeState>[] = [
-  { title: 'Node', cell: (node) => <strong>Node {node.id}</strong> },
-  { title: 'State', cell: (node) => <NodeBadge node={node} /> },
-  { title: 'Address', cell: (node) => node.address },
-  { title: 'Disk usage', kind: 'long', cell: disks },
+  ...identity,
+  { title: 'Address', kind: 'long', cell: (node) => node.address },
   { title: 'Version', cell: (node) => node.version || MISSING },
-  { title: 'Uptime', kind: 'numeric', cell: (node) => duration(node.answers ? node.uptime_ms : null) },
-  { title: 'Data cores', kind: 'numeric', cell: (node) => count(node.answers ? node.cores : null) },
-  { title: 'Raft groups led', kind: 'numeric', cell: (node) => count(node.leads) },
+  measured('Uptime', duration, (node) => node.uptime_ms),
+  ...resources,
+  measured('Connections', count, ({ load }) => load.connections),
   { title: 'Lag (entries)', kind: 'numeric', cell: (node) => count(node.behind_entries) },
 ]
 
 export function NodeTable({ nodes }: { nodes: NodeState[] }) {
   return <Table label="Nodes" columns={columns} rows={nodes} rowKey={(node) => node.id} empty="No node is reachable." />
+}
+
+// Lists unreachable nodes first.
+export function NodeSummaryTable({ nodes }: { nodes: NodeState[] }) {
+  const rows = [...nodes].sort((a, b) => Number(a.answers) - Number(b.answers))
+  return <Table label="Nodes" columns={summaryColumns} rows={rows} rowKey={(node) => node.id} empty="No node is reachable." />
 }

@@ -1,7 +1,7 @@
 import { Chart } from '../charts/Chart'
-import { perNode, useHistory } from '../charts/history'
+import { perNode, useHistory, type History } from '../charts/history'
 import { RangePicker } from '../charts/RangePicker'
-import type { RaftGroup } from '../cluster/api'
+import type { ClusterState, RaftGroup } from '../cluster/api'
 import { useConnection } from '../cluster/context'
 import { WithState } from '../cluster/WithState'
 import { count, duration } from '../lib/format'
@@ -9,30 +9,50 @@ import { Command, CommandMenu } from '../ui/Command'
 import { PageHeader, SectionHeader } from '../ui/Page'
 import { Panel } from '../ui/Panel'
 import { Loaded } from '../ui/States'
-import { Badge } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
+import { NodeLink } from './cells'
 import { ClusterLog } from './ClusterLog'
 import { NodeTable } from './NodeTable'
 
 const raftColumns: Column<RaftGroup>[] = [
   { title: 'Raft group', cell: ({ group }) => group },
-  { title: 'Leader', cell: ({ leader }) => (leader === null ? <Badge tone="bad">None</Badge> : `Node ${leader}`) },
+  { title: 'Leader', cell: ({ leader }) => <NodeLink id={leader} /> },
   { title: 'Voters', cell: ({ voters }) => voters.join(', ') },
   { title: 'Term', kind: 'numeric', cell: ({ term }) => count(term) },
   { title: 'Leader for', kind: 'numeric', cell: (group) => duration(group.elected_ms) },
 ]
 
-function NodeCharts() {
+function NodeCharts({ history }: { history: History }) {
   return (
-    <Loaded resource={useHistory()}>
-      {(history) => (
-        <div className="grid">
-          <Chart title="Produce latency, p99" unit="ms" history={history} series={perNode(history, 'p99_ms')} />
-          <Chart title="Replication lag" unit="ms" history={history} series={perNode(history, 'behind_ms')} />
-          <Chart title="Free disk space" unit="bytes" history={history} series={perNode(history, 'disk_free_bytes')} />
-        </div>
-      )}
-    </Loaded>
+    <div className="grid node-charts">
+      <Chart title="CPU" unit="percent" history={history} series={perNode(history, 'cpu_percent')} />
+      <Chart title="Memory" unit="bytes" history={history} series={perNode(history, 'memory_bytes')} />
+      <Chart title="Free disk space" unit="bytes" history={history} series={perNode(history, 'disk_free_bytes')} />
+      <Chart title="Record throughput" unit="rate" history={history} series={perNode(history, 'events_per_second')} />
+      <Chart title="Produce latency, p99" unit="ms" history={history} series={perNode(history, 'p99_ms')} />
+      <Chart title="Replication lag" unit="ms" history={history} series={perNode(history, 'behind_ms')} />
+    </div>
+  )
+}
+
+function Nodes({ state }: { state: ClusterState }) {
+  const history = useHistory()
+  return (
+    <>
+      <Panel>
+        <NodeTable nodes={state.nodes} />
+      </Panel>
+      <SectionHeader title="Metrics">
+        <RangePicker />
+      </SectionHeader>
+      <Loaded resource={history}>{(value) => <NodeCharts history={value} />}</Loaded>
+      <div className="grid">
+        <Panel title="Raft groups">
+          <Table label="Raft groups" columns={raftColumns} rows={state.groups} rowKey={({ group }) => group} empty="No node is reachable." />
+        </Panel>
+        <ClusterLog state={state} history={history.value} />
+      </div>
+    </>
   )
 }
 
@@ -54,25 +74,7 @@ export function NodesPage() {
       <PageHeader title="Nodes">
         <MembershipCommands />
       </PageHeader>
-      <WithState>
-        {(state) => (
-          <>
-            <Panel>
-              <NodeTable nodes={state.nodes} />
-            </Panel>
-            <SectionHeader title="Metrics">
-              <RangePicker />
-            </SectionHeader>
-            <NodeCharts />
-            <div className="grid">
-              <Panel title="Raft groups">
-                <Table label="Raft groups" columns={raftColumns} rows={state.groups} rowKey={({ group }) => group} empty="No node is reachable." />
-              </Panel>
-              <ClusterLog state={state} />
-            </div>
-          </>
-        )}
-      </WithState>
+      <WithState>{(state) => <Nodes state={state} />}</WithState>
     </>
   )
 }

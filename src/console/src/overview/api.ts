@@ -1,17 +1,22 @@
-// Problems that need an operator, most severe first.
+export interface Problem {
+  level: 'warn' | 'bad'
+  kind: string
+  sentence: string
+  next: string
+  commands: string[][] // esctl arguments
+  group?: string
+  lag_events?: number
+  node?: number
+  transactional_id?: string
+  topic?: string // the topic with the open transaction
+  topics?: TopicLag[] // the topics on which the consumer group lags
+}
+
 export interface Attention {
-  items: {
-    level: 'warn' | 'bad'
-    kind: string
-    sentence: string
-    next: string
-    commands: string[][] // esctl arguments
-    group?: string
-    node?: number
-    transactional_id?: string
-    topic?: string // the topic with the open transaction
-    topics?: TopicLag[] // the topics on which the consumer group lags
-  }[]
+  items: Problem[] // most urgent first, with up to 100 of each kind
+  summaries: (Pick<Problem, 'kind' | 'level' | 'sentence'> & { count: number })[]
+  muted: Problem[]
+  muted_count: number
 }
 
 export interface TopicLag {
