@@ -61,6 +61,7 @@ test('an ACL that esctl cannot name gets no command that would remove another on
   equal(command({})?.join(' '), 'acl remove ann two-phase-commit --transactional-id t --host 10.0.0.0/8')
   equal(command({ resource_type: 'USER' }), undefined)
   equal(command({ principal: 'Role:ann' }), undefined)
+  equal(command({ principal: 'User:-ann' })?.[2], 'User:-ann')
   equal(command({ principal: 'Group:ann' })?.[2], 'Group:ann')
   equal(command({ principal: 'User:Group:ann' })?.[2], 'User:Group:ann')
 })

@@ -412,7 +412,7 @@ def a_group_is_reset_after_a_preview_and_a_topic_deleted_after_its_name(context:
         opened.get_by_role("button", name="Reset offsets").click()
         dialog = opened.get_by_role("dialog")
         dialog.get_by_role("cell").first.wait_for()  # the preview is asked for
-        check_equal(dialog.get_by_role("cell").all_inner_texts(), ["0", "7", "0"], "partition, now, then")
+        check_equal(dialog.get_by_role("cell").all_inner_texts(), ["0", "7", "0", "Replays 7"], "the preview")
         check("group reset billing --topic orders --to earliest --execute" in command_of(dialog), "the command")
         check_accessible(opened)
         picture(context, opened, "reset")
@@ -421,7 +421,7 @@ def a_group_is_reset_after_a_preview_and_a_topic_deleted_after_its_name(context:
         eventually(lambda: web.get("/api/groups/billing")["partitions"][0]["committed"] == 0, what="the group begins anew")
         opened.get_by_role("button", name="Reset offsets").click()
         dialog.get_by_role("cell").first.wait_for()
-        check_equal(dialog.get_by_role("cell").all_inner_texts(), ["0", "0", "0"], "where it is since the reset")
+        check_equal(dialog.get_by_role("cell").all_inner_texts(), ["0", "0", "0", "No change"], "where it is since the reset")
 
         opened.goto(f"{address}/#/topics/orders")
         opened.get_by_role("heading", name="orders").wait_for()

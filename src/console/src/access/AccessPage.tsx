@@ -1,12 +1,12 @@
 import { useCluster } from '../cluster/context'
-import { usePolled } from '../lib/hooks'
 import { query } from '../lib/http'
 import { useListView } from '../lib/route'
 import { PageHeader } from '../ui/Page'
 import { PAGE_SIZE } from '../ui/Pager'
+import { useRestricted } from '../ui/Restricted'
 import { Badge, type Tone } from '../ui/Status'
 import { Acls } from './Acls'
-import { POLL_MS, type UserList } from './api'
+import type { UserList } from './api'
 import { Denials } from './Denials'
 import { Users } from './Users'
 
@@ -15,7 +15,7 @@ const MODES: Record<string, [Tone, string]> = { off: ['neutral', 'disabled'], ob
 export function AccessPage() {
   const { rest, user, mayChange } = useCluster()
   const view = useListView()
-  const users = usePolled<UserList>(`/api/users?${query({ filter: view.filter, offset: view.offset, limit: PAGE_SIZE })}`, POLL_MS)
+  const users = useRestricted<UserList>(`/api/users?${query({ filter: view.filter, offset: view.offset, limit: PAGE_SIZE })}`)
   const [tone, mode] = MODES[users.value?.rights ?? ''] ?? []
   const editable = user !== null && mayChange
   return (

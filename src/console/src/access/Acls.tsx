@@ -3,16 +3,16 @@ import { useState } from 'react'
 
 import { useCluster } from '../cluster/context'
 import { sentence } from '../lib/format'
-import { usePolled } from '../lib/hooks'
 import { query, request } from '../lib/http'
 import { DialogButton, FormDialog } from '../ui/Dialog'
 import { Field } from '../ui/Field'
 import { Panel } from '../ui/Panel'
+import { useRestricted } from '../ui/Restricted'
 import { Empty, Loaded } from '../ui/States'
 import { Badge } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
-import { aclCommand, aclKey, aclRows, operationName, parsePrincipal, principalName, resourceName, type AclRow } from './acl'
-import { POLL_MS, type Acl } from './api'
+import { aclArguments, aclCommand, aclKey, aclRows, operationName, parsePrincipal, principalName, resourceName, type AclRow } from './acl'
+import type { Acl } from './api'
 
 // The topic operations behind esctl's shorthands. `consume` also needs READ on a consumer group.
 const PRESETS: Record<string, string[]> = { consume: ['READ'], produce: ['WRITE', 'CREATE'], describe: ['DESCRIBE'], all: ['ALL'] }
@@ -36,7 +36,7 @@ function AddAcl({ onChange }: { onChange: () => void }) {
     <FormDialog
       title="Add ACL"
       ready={user !== '' && topic !== '' && (!needsGroup || group !== '')}
-      command={['acl', 'allow', user || 'USER', preset, '--topic', topic || 'TOPIC', ...(needsGroup ? ['--group', group || 'GROUP'] : [])]}
+      command={aclArguments('allow', user || 'USER', preset, ['--topic', topic || 'TOPIC', ...(needsGroup ? ['--group', group || 'GROUP'] : [])])}
       onSubmit={() => request(`${rest}/acls:batch`, 'POST', { data }).then(onChange)}
     >
       <Field label="User" value={user} onChange={setUser} hint="* means all users, and Group:NAME the members of a user group." />
@@ -70,7 +70,7 @@ function RemoveButton({ row, onChange }: { row: AclRow; onChange: () => void }) 
 }
 
 export function Acls({ editable }: { editable: boolean }) {
-  const acls = usePolled<{ data: Acl[] }>(`${useCluster().rest}/acls`, POLL_MS)
+  const acls = useRestricted<{ data: Acl[] }>(`${useCluster().rest}/acls`)
   const columns: Column<AclRow>[] = [
     { title: 'Principal', sort: principalName, cell: (row) => (principalName(row) === '*' ? 'All users' : principalName(row)) },
     { title: 'Resource', kind: 'long', sort: (row) => row.resource_name, cell: resourceName },

@@ -1,14 +1,13 @@
 import { useCluster } from '../cluster/context'
 import { count, time } from '../lib/format'
-import { usePolled } from '../lib/hooks'
 import { request } from '../lib/http'
 import { DialogButton, FormDialog } from '../ui/Dialog'
 import { Panel } from '../ui/Panel'
-import { Loaded } from '../ui/States'
+import { Restricted, useRestricted } from '../ui/Restricted'
 import { Notice } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
 import { aclCommand, operationName, principalName, resourceName } from './acl'
-import { POLL_MS, type Acl, type Denial } from './api'
+import type { Acl, Denial } from './api'
 
 function AllowButton({ denial, onChange }: { denial: Denial; onChange: () => void }) {
   const { rest } = useCluster()
@@ -34,7 +33,7 @@ function keyOf({ principal, host, operation, resource_type, resource_name, refus
 }
 
 export function Denials({ editable }: { editable: boolean }) {
-  const denials = usePolled<{ refusals: Denial[]; dropped: number }>('/api/refusals', POLL_MS)
+  const denials = useRestricted<{ refusals: Denial[]; dropped: number }>('/api/refusals')
   const columns: Column<Denial>[] = [
     { title: 'Principal', cell: principalName },
     { title: 'Resource', kind: 'long', cell: resourceName },
@@ -46,14 +45,14 @@ export function Denials({ editable }: { editable: boolean }) {
   if (editable) columns.push({ title: 'Actions', kind: 'actions', cell: (row) => <AllowButton denial={row} onChange={denials.reload} /> })
   return (
     <Panel title="Denied requests">
-      <Loaded resource={denials}>
+      <Restricted resource={denials} what="denied requests">
         {({ refusals, dropped }) => (
           <>
             {dropped > 0 && <Notice tone="warn">This list is incomplete: {count(dropped)} entries were dropped. See the server logs.</Notice>}
             <Table label="Denied requests" columns={columns} rows={refusals} rowKey={keyOf} empty="No request has been denied since the nodes started." />
           </>
         )}
-      </Loaded>
+      </Restricted>
     </Panel>
   )
 }

@@ -8,7 +8,7 @@ import { Command, CommandMenu } from '../ui/Command'
 import { DialogButton, FormDialog } from '../ui/Dialog'
 import { SearchBox } from '../ui/Field'
 import { Panel } from '../ui/Panel'
-import { Loaded } from '../ui/States'
+import { Restricted } from '../ui/Restricted'
 import { Badge } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
 import type { User, UserList } from './api'
@@ -66,9 +66,9 @@ export function Users({ resource, view, editable }: { resource: Polled<UserList>
   const empty = view.filter ? `No user name contains "${view.filter}".` : 'There are no users yet.'
   return (
     <Panel title="Users" tools={tools}>
-      <Loaded resource={resource}>
+      <Restricted resource={resource} what="users">
         {({ users, found }) => <Table label="Users" columns={columns} rows={users} rowKey={({ name }) => name} empty={empty} server={{ view, total: found }} />}
-      </Loaded>
+      </Restricted>
     </Panel>
   )
 }

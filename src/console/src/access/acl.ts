@@ -36,11 +36,16 @@ export function resourceName(resource: Resource): string {
   return type === 'cluster' ? type : `${type} ${pattern(resource)}`
 }
 
+// A user name with a leading hyphen gets its prefix, so that esctl does not parse it as an option.
+export function aclArguments(verb: string, principal: string, operations: string, options: string[]): string[] {
+  return ['acl', verb, principal.startsWith('-') ? `User:${principal}` : principal, operations, ...options]
+}
+
 // Returns undefined if esctl has no option for the ACL's resource type or principal type.
 export function aclCommand(verb: 'allow' | 'remove', row: AclRow): string[] | undefined {
   const option = OPTIONS[row.resource_type]
   if (!/^(User|Group):/.test(row.principal) || (!option && row.resource_type !== 'CLUSTER')) return undefined
   const resource = option ? [option, pattern(row)] : ['--cluster']
   const host = row.host === '*' ? [] : ['--host', row.host]
-  return ['acl', verb, principalName(row), row.operations.map(operationName).join(','), ...resource, ...host]
+  return aclArguments(verb, principalName(row), row.operations.map(operationName).join(','), [...resource, ...host])
 }

@@ -1,5 +1,3 @@
-export const POLL_MS = 10_000 // users and ACLs rarely change
-
 export interface User {
   name: string
   administrator: boolean

@@ -1,5 +1,5 @@
 // The sections of the console, in sidebar order. Their paths appear in links and must not change.
-import { Layers, LayoutDashboard, Server, ShieldCheck, Users, type LucideIcon } from 'lucide-react'
+import { ArrowLeftRight, Gauge, Layers, LayoutDashboard, Server, ShieldCheck, Users, type LucideIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
 
 import { AccessPage } from '../access/AccessPage'
@@ -8,8 +8,10 @@ import { GroupsPage } from '../groups/GroupsPage'
 import { NodePage } from '../nodes/NodePage'
 import { NodesPage } from '../nodes/NodesPage'
 import { OverviewPage } from '../overview/OverviewPage'
+import { QuotasPage } from '../quotas/QuotasPage'
 import { TopicPage } from '../topics/TopicPage'
 import { TopicsPage } from '../topics/TopicsPage'
+import { TransactionsPage } from '../transactions/TransactionsPage'
 
 export interface Section {
   path: string
@@ -24,6 +26,8 @@ export const SECTIONS: Section[] = [
   OVERVIEW,
   { path: 'topics', title: 'Topics', icon: Layers, page: (name, tab = '') => (name ? <TopicPage name={name} tab={tab} /> : <TopicsPage />) },
   { path: 'groups', title: 'Consumer groups', icon: Users, page: (name) => (name ? <GroupPage name={name} /> : <GroupsPage />) },
+  { path: 'transactions', title: 'Transactions', icon: ArrowLeftRight, page: () => <TransactionsPage /> },
   { path: 'nodes', title: 'Nodes', icon: Server, page: (id, tab = '') => (id ? <NodePage id={id} tab={tab} /> : <NodesPage />) },
   { path: 'access', title: 'Access', icon: ShieldCheck, page: () => <AccessPage /> },
+  { path: 'quotas', title: 'Quotas', icon: Gauge, page: () => <QuotasPage /> },
 ]

@@ -1,59 +1,30 @@
-import { Eraser, RotateCcw, Trash2 } from 'lucide-react'
+import { Bell, BellOff, Eraser, RotateCcw, Trash2 } from 'lucide-react'
 import { useState } from 'react'
 
-import { count } from '../lib/format'
-import { usePreview } from '../lib/hooks'
 import { request, segment } from '../lib/http'
-import { parsePosition, positionArgument } from '../lib/parse'
 import { navigate } from '../lib/route'
 import { named } from '../lib/shell'
 import { DialogButton, FormDialog } from '../ui/Dialog'
 import { Field } from '../ui/Field'
 import { Menu } from '../ui/Menu'
 import { Notice } from '../ui/Status'
-import { Table, type Column } from '../ui/Table'
-import type { Group, Reset } from './api'
+import type { Group, GroupPartition } from './api'
+import { ACTIVE, ResetOffsets, SkipRecord } from './ResetOffsets'
 
 interface Props {
   group: Group
   onChange: () => void
 }
 
-const ACTIVE = 'The consumer group has active members. Stop them first, because their commits would overwrite this change.'
-
-const previewColumns: Column<Reset['partitions'][number]>[] = [
-  { title: 'Partition', cell: (row) => row.partition },
-  { title: 'Current offset', kind: 'numeric', cell: (row) => (row.from === null ? 'none' : count(row.from)) },
-  { title: 'New offset', kind: 'numeric', cell: (row) => count(row.to) },
-]
-
-function ResetOffsets({ group, onChange }: Props) {
-  const [selected, setTopic] = useState('')
-  const topic = selected || (group.topics[0] ?? '')
-  const [position, setPosition] = useState('earliest')
-  const to = parsePosition(position)
-  const active = group.members.length > 0
-  const path = `/api/groups/${segment(group.group)}/reset`
-  const { value: preview, error } = usePreview<Reset>(path, topic && to && !active ? { topic, to } : undefined, group.committed)
+export function MuteButton({ group: { group, muted }, onChange }: Props) {
+  const verb = muted ? 'Unmute' : 'Mute'
+  const save = () => request(`/api/groups/${segment(group)}`, 'PATCH', { muted: !muted }).then(onChange)
   return (
-    <FormDialog
-      title={`Reset offsets of ${group.group}`}
-      ready={preview !== undefined}
-      invalid={to === undefined ? 'Enter earliest, latest, an offset, a time (14:30, 2026-03-01 14:30) or an age (2h).' : error}
-      command={['group', 'reset', ...named(group.group, '--topic', topic, '--to', positionArgument(position), '--execute')]}
-      onSubmit={() => request(path, 'POST', { topic, to, execute: true }).then(onChange)}
-    >
-      {active && <Notice tone="warn">{ACTIVE}</Notice>}
-      <Field label="Topic" value={topic} onChange={setTopic} options={group.topics} />
-      <Field
-        label="Reset to"
-        value={position}
-        onChange={setPosition}
-        suggestions={['earliest', 'latest', '1h', '1d', 'yesterday 14:30']}
-        hint="earliest, latest, an offset, a time, or an age such as 2h"
-      />
-      {preview && <Table label="Preview" columns={previewColumns} rows={preview.partitions} rowKey={(row) => row.partition} empty="Nothing would change." />}
-    </FormDialog>
+    <DialogButton label={verb} icon={muted ? Bell : BellOff}>
+      <FormDialog title={`${verb} consumer group ${group}`} command={undefined} onSubmit={save}>
+        <p>The console will {muted ? 'again' : 'no longer'} warn when this consumer group has lag and no members. This applies to all users and nodes.</p>
+      </FormDialog>
+    </DialogButton>
   )
 }
 
@@ -91,6 +62,19 @@ function DeleteGroup({ group }: Props) {
   )
 }
 
+export function PartitionActions(props: Props & { row: GroupPartition }) {
+  return (
+    <>
+      <DialogButton label="Skip record" danger disabled={props.row.committed === null || !props.row.lag_events}>
+        <SkipRecord {...props} />
+      </DialogButton>
+      <DialogButton label="Reset" danger>
+        <ResetOffsets {...props} />
+      </DialogButton>
+    </>
+  )
+}
+
 export function GroupActions(props: Props) {
   return (
     <>
@@ -98,6 +82,7 @@ export function GroupActions(props: Props) {
         <ResetOffsets {...props} />
       </DialogButton>
       <Menu>
+        <MuteButton {...props} />
         <DialogButton label="Delete offsets for a topic" icon={Eraser} danger>
           <DeleteOffsets {...props} />
         </DialogButton>

@@ -15,10 +15,12 @@ import { Loaded } from '../ui/States'
 import { Notice } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
 import type { Group, GroupPartition } from './api'
-import { GroupActions } from './GroupActions'
+import { GroupActions, MuteButton, PartitionActions } from './GroupActions'
+import './groups.css'
 import { Lag, StateBadge } from './GroupTable'
 
 const STALLED_MS = 10_000
+const BLOCKED_MS = 5000 // shorter waits for a transaction are normal
 
 // Returns true if the consumer group has members and lag, but its offsets have stopped advancing.
 function useStalled(group: Group | undefined): boolean {
@@ -68,6 +70,28 @@ function LagCharts({ group }: { group: string }) {
   )
 }
 
+function Problem({ group, stalled, onChange }: { group: Group; stalled: boolean; onChange: () => void }) {
+  const { mayChange } = useCluster()
+  const blocked = (group.blocked_by?.open_ms ?? group.lag_ms ?? 0) >= BLOCKED_MS ? group.blocked_by : null
+  const sentence = stalled ? 'The consumer group is active, but is not committing offsets.' : group.sentence
+  if (!sentence && !blocked) return null
+  return (
+    <Notice tone={stalled ? 'warn' : group.level === 'ok' ? 'neutral' : group.level}>
+      <div className="row group-problem">
+        <p className="grow">{sentence}</p>
+        {mayChange && sentence && group.members.length === 0 && <MuteButton group={group} onChange={onChange} />}
+      </div>
+      {blocked && (
+        <p>
+          <code>read_committed</code> consumers cannot pass offset {count(blocked.offset)} in partition {blocked.partition} of {blocked.topic} until{' '}
+          <a href={link('topics', blocked.topic, 'transactions')}>the open transaction{blocked.transactional_id !== null && ` of ${blocked.transactional_id}`}</a> ends.
+          {blocked.open_ms !== null && ` It began ${duration(blocked.open_ms)} ago.`}
+        </p>
+      )}
+    </Notice>
+  )
+}
+
 export function GroupPage({ name }: { name: string }) {
   const { mayChange } = useCluster()
   const view = useListView()
@@ -75,16 +99,18 @@ export function GroupPage({ name }: { name: string }) {
   const { value } = resource
   const stalled = useStalled(value) && value?.level === 'ok'
   const level = stalled ? 'warn' : (value?.level ?? 'ok')
-  const problem = stalled ? 'The consumer group is active, but is not committing offsets.' : value?.sentence
+  const badge = value && <StateBadge state={value.state} level={level} muted={value.muted} />
+  const columns = [...partitionColumns]
+  if (mayChange && value) columns.push({ title: 'Actions', kind: 'actions', cell: (row) => <PartitionActions group={value} row={row} onChange={resource.reload} /> })
   return (
     <>
-      <PageHeader title={name} parent={{ title: 'Consumer groups', href: link('groups') }} detail={value && <StateBadge state={value.state} level={level} />}>
+      <PageHeader title={name} parent={{ title: 'Consumer groups', href: link('groups') }} detail={badge}>
         {mayChange && value && <GroupActions group={value} onChange={resource.reload} />}
       </PageHeader>
       <Loaded resource={resource}>
         {(group) => (
           <>
-            {problem && <Notice tone={level}>{problem}</Notice>}
+            <Problem group={group} stalled={stalled} onChange={resource.reload} />
             <Stats>
               <Stat label="Lag (records)">
                 <Lag group={group} />
@@ -102,7 +128,7 @@ export function GroupPage({ name }: { name: string }) {
             <Panel title="Partitions">
               <Table
                 label="Partitions"
-                columns={partitionColumns}
+                columns={columns}
                 rows={group.partitions}
                 rowKey={(row) => `${row.topic}:${row.partition}`}
                 empty="The consumer group has no committed offsets."

@@ -4,10 +4,24 @@ import { Badge } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
 import type { GroupList, GroupRow } from './api'
 
+const STATES: Record<string, string> = {
+  Stable: 'The members have their assignments',
+  Empty: 'The consumer group has no members',
+  PreparingRebalance: 'The coordinator is waiting for the members to rejoin',
+  CompletingRebalance: 'The members are waiting for their assignments',
+  Assigning: 'The coordinator is computing a new assignment',
+  Reconciling: 'The members are moving to their new assignments',
+  Dead: 'The consumer group has been deleted',
+}
+
 // Shows Kafka's name for the state. A consumer group with a problem is never green.
-export function StateBadge({ state, level = 'ok' }: Pick<GroupRow, 'state' | 'level'>) {
+export function StateBadge({ state, level = 'ok', muted }: Pick<GroupRow, 'state' | 'level' | 'muted'>) {
   const healthy = state === 'Stable' ? 'ok' : state === 'Empty' || state === 'Dead' ? 'neutral' : 'info'
-  return <Badge tone={level === 'ok' ? healthy : level}>{state}</Badge>
+  return (
+    <span title={STATES[state]}>
+      <Badge tone={level === 'ok' ? healthy : level}>{state}</Badge> {muted && <Badge>Muted</Badge>}
+    </span>
+  )
 }
 
 export function Lag({ group: { level = 'ok', lag_events: lag } }: { group: Pick<GroupRow, 'level' | 'lag_events'> }) {

@@ -6,6 +6,7 @@ export interface GroupRow {
   coordinator: number
   members?: number | null
   level?: Level // present if the lag is known
+  muted?: boolean
   lag_events?: number
   lag_ms?: number | null
 }
@@ -31,6 +32,8 @@ export interface Group {
   state: string
   level: Level
   sentence: string // the reason for `level`; empty if the consumer group is healthy
+  muted: boolean
+  blocked_by: { topic: string; partition: number; offset: number; transactional_id: string | null; open_ms: number | null } | null
   assignor: string
   lag_events: number
   lag_ms: number | null

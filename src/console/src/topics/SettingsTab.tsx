@@ -1,106 +1,139 @@
 import { useState } from 'react'
 
 import { useCluster } from '../cluster/context'
-import { bytes, duration, MISSING } from '../lib/format'
-import { usePolled } from '../lib/hooks'
+import { MISSING } from '../lib/format'
 import { request, segment } from '../lib/http'
-import { parseSetting } from '../lib/parse'
+import { useListView } from '../lib/route'
 import { named } from '../lib/shell'
 import { DialogButton, FormDialog } from '../ui/Dialog'
-import { Field } from '../ui/Field'
+import { Checkbox, SearchBox } from '../ui/Field'
 import { Panel } from '../ui/Panel'
-import { Loaded } from '../ui/States'
-import { Badge } from '../ui/Status'
-import { Table, type Column } from '../ui/Table'
-import type { Setting } from './api'
+import { Restricted, useRestricted } from '../ui/Restricted'
+import { Empty } from '../ui/States'
+import { Badge, Notice } from '../ui/Status'
+import type { TopicSetting } from './api'
+import { SettingField } from './SettingField'
+import { byCategory, displayValue, inputText, keepsLess, parseValue } from './settings'
+import { useFlag } from './useFlag'
 
-const POLL_MS = 10_000
+const SOURCES: Record<string, string> = { file: 'From the configuration file', cluster: 'Set for the cluster', node: 'Set for this node' }
 
-const SOURCES: Record<string, string> = {
-  DYNAMIC_TOPIC_CONFIG: 'This topic',
-  DYNAMIC_BROKER_CONFIG: 'This node',
-  DYNAMIC_DEFAULT_BROKER_CONFIG: 'All nodes',
-  STATIC_BROKER_CONFIG: 'Configuration file',
-  DEFAULT_CONFIG: 'Default',
-}
-
-const isOverride = (setting: Setting) => setting.source === 'DYNAMIC_TOPIC_CONFIG'
-const sourceOf = (setting: Setting) => SOURCES[setting.source] ?? setting.source
-
-interface ActionProps {
+interface Props {
   topic: string
-  path: string
-  setting: Setting
+  setting: TopicSetting
   onChange: () => void
 }
 
-function ChangeSetting({ topic, path, setting, onChange }: ActionProps) {
-  const [value, setValue] = useState(setting.value ?? '')
-  const examples = setting.name.endsWith('.ms') ? '7d, 12h, 90min' : setting.name.endsWith('.bytes') ? '64MiB, 10GB' : undefined
+function ChangeSetting({ topic, setting, onChange, reset = false }: Props & { reset?: boolean }) {
+  const { name } = setting
+  const path = `${useCluster().rest}/topics/${segment(topic)}/configs/${segment(name)}`
+  const [text, setText] = useState(reset ? '' : inputText(setting, setting.value))
+  const { value, error } = parseValue(setting, text)
+  const toDefault = value === undefined && !error
+  const next = toDefault ? setting.default : value
   return (
     <FormDialog
-      title={`Change ${setting.name}`}
-      command={['topic', 'alter', ...named(topic, '--set', `${setting.name}=${value}`)]}
-      onSubmit={() => request(path, 'PUT', { value: parseSetting(setting.name, value) }).then(onChange)}
+      title={reset ? `Reset ${name} to the default` : `Change ${name}`}
+      ready={!error}
+      command={['topic', 'alter', ...(toDefault ? named(topic, '--default', name) : named(topic, '--set', `${name}=${value ?? 'VALUE'}`))]}
+      onSubmit={() => (toDefault ? request(path, 'DELETE') : request(path, 'PUT', { value })).then(onChange)}
     >
-      <Field label="Value" value={value} onChange={setValue} hint={examples && `A number, with or without a unit: ${examples}.`} />
+      <p className="muted">{setting.explanation}.</p>
+      {!reset && <SettingField setting={setting} label="Value" text={text} onChange={setText} />}
+      <p>
+        Current value: <strong>{displayValue(setting, setting.value)}</strong>.{setting.default !== null && ` Default: ${displayValue(setting, setting.default)}.`}
+      </p>
+      {next && keepsLess(name, setting.value, next) && <Notice tone="warn">This change can permanently delete existing records of {topic}.</Notice>}
     </FormDialog>
   )
 }
 
-function Actions(props: ActionProps) {
-  const { topic, path, setting, onChange } = props
+function SettingRow(props: Props) {
+  const { mayChange } = useCluster()
+  const { setting } = props
+  const text = displayValue(setting, setting.value)
   return (
-    <>
-      {isOverride(setting) && (
-        <DialogButton label="Reset">
-          <FormDialog
-            title={`Reset ${setting.name} to the default`}
-            command={['topic', 'alter', ...named(topic, '--delete', setting.name)]}
-            onSubmit={() => request(path, 'DELETE').then(onChange)}
-          >
-            <p>The current value is {setting.value}.</p>
-          </FormDialog>
-        </DialogButton>
+    <tr className={setting.changed ? 'changed' : undefined}>
+      <td>
+        <code>{setting.name}</code> {setting.changed && <Badge tone="info">Changed</Badge>}
+        <small>{setting.explanation}.</small>
+      </td>
+      <td>
+        {setting.changed ? <strong>{text}</strong> : text}
+        {text !== setting.value && <small className="mono">{setting.value}</small>}
+      </td>
+      <td className="default muted">
+        {setting.default === null ? MISSING : displayValue(setting, setting.default)}
+        <small>{SOURCES[setting.source]}</small>
+      </td>
+      {mayChange && (
+        <td className="actions">
+          {setting.changed && (
+            <DialogButton label="Reset">
+              <ChangeSetting {...props} reset />
+            </DialogButton>
+          )}
+          <DialogButton label="Change">
+            <ChangeSetting {...props} />
+          </DialogButton>
+        </td>
       )}
-      <DialogButton label="Change">
-        <ChangeSetting {...props} />
-      </DialogButton>
-    </>
+    </tr>
   )
 }
 
-// Shows a duration or size with its unit, followed by the raw value.
-function Value({ name, value }: Setting) {
-  const number = Number(value)
-  const format = name.endsWith('.ms') ? duration : name.endsWith('.bytes') ? bytes : undefined
-  if (!format || !value || Number.isNaN(number)) return value || MISSING
+function SettingsTable({ categories, ...props }: Omit<Props, 'setting'> & { categories: [string, TopicSetting[]][] }) {
+  const { mayChange } = useCluster()
   return (
-    <>
-      {number < 0 || number >= Number.MAX_SAFE_INTEGER ? 'No limit' : format(number)} <code className="muted">({value})</code>
-    </>
+    <div className="table topic-settings">
+      <table aria-label="Settings">
+        <thead>
+          <tr>
+            <th>Setting</th>
+            <th>Value</th>
+            <th>Default</th>
+            {mayChange && <th className="actions">Actions</th>}
+          </tr>
+        </thead>
+        {categories.map(([category, settings]) => (
+          <tbody key={category}>
+            <tr>
+              <th scope="rowgroup" colSpan={mayChange ? 4 : 3}>
+                {category}
+              </th>
+            </tr>
+            {settings.map((setting) => (
+              <SettingRow key={setting.name} setting={setting} {...props} />
+            ))}
+          </tbody>
+        ))}
+      </table>
+    </div>
   )
 }
 
 export function SettingsTab({ topic }: { topic: string }) {
-  const { rest, mayChange } = useCluster()
-  const path = `${rest}/topics/${segment(topic)}/configs`
-  const settings = usePolled<{ data: Setting[] }>(path, POLL_MS)
-  const columns: Column<Setting>[] = [
-    { title: 'Setting', sort: (row) => row.name, cell: (row) => <code>{row.name}</code> },
-    { title: 'Value', kind: 'long', cell: (row) => <Value {...row} /> },
-    { title: 'Source', sort: sourceOf, cell: (row) => <Badge tone={isOverride(row) ? 'info' : 'neutral'}>{sourceOf(row)}</Badge> },
-  ]
-  if (mayChange) {
-    const cell = (row: Setting) => !row.is_read_only && <Actions topic={topic} path={`${path}/${segment(row.name)}`} setting={row} onChange={settings.reload} />
-    columns.push({ title: 'Actions', kind: 'actions', cell })
-  }
-  const overridesFirst = (rows: Setting[]) => [...rows].sort((a, b) => Number(isOverride(b)) - Number(isOverride(a)))
+  const { filter, setFilter } = useListView()
+  const onlyChanged = useFlag('changed')
+  const showAll = useFlag('all')
+  const resource = useRestricted<{ settings: TopicSetting[] }>(`/api/topics/${segment(topic)}/settings`)
+  const settings = resource.value?.settings ?? []
+  const changed = settings.filter((setting) => setting.changed)
+  const listed = onlyChanged.checked ? changed : settings.filter((setting) => setting.has_effect || setting.changed || showAll.checked || filter)
+  const categories = byCategory(listed, filter)
+  const empty = filter ? 'No setting matches the filter.' : 'All settings have their default values.'
+  const tools = resource.value && (
+    <>
+      <SearchBox label="Filter settings" value={filter} onChange={setFilter} />
+      <Checkbox label={`Only changed (${changed.length})`} {...onlyChanged} />
+      <Checkbox label="Show settings without effect" {...showAll} />
+    </>
+  )
   return (
-    <Panel>
-      <Loaded resource={settings}>
-        {({ data }) => <Table label="Settings" columns={columns} rows={overridesFirst(data)} rowKey={(row) => row.name} empty="There are no settings." />}
-      </Loaded>
+    <Panel tools={tools}>
+      <Restricted resource={resource} what="the settings of this topic">
+        {() => (categories.length === 0 ? <Empty title={empty} /> : <SettingsTable topic={topic} categories={categories} onChange={resource.reload} />)}
+      </Restricted>
     </Panel>
   )
 }

@@ -5,7 +5,7 @@ import { useCluster } from '../cluster/context'
 import { plural } from '../lib/format'
 import { usePreview } from '../lib/hooks'
 import { request, segment } from '../lib/http'
-import { parsePosition, positionArgument } from '../lib/parse'
+import { parsePosition } from '../lib/parse'
 import { navigate } from '../lib/route'
 import { named } from '../lib/shell'
 import { DialogButton, FormDialog } from '../ui/Dialog'
@@ -66,7 +66,7 @@ function DeleteRecords({ name, onChange }: Props) {
       title={`Delete records from ${name}`}
       ready={confirmation === name && preview !== undefined}
       invalid={invalid}
-      command={['topic', 'delete-records', ...named(name, ...(position === 'end' ? [] : ['--before', positionArgument(position)]), '--execute')]}
+      command={['topic', 'delete-records', ...named(name, ...(position === 'end' ? [] : ['--before', before ?? 'POSITION']), '--execute')]}
       onSubmit={() => request(path, 'POST', { before, execute: true }).then(onChange)}
     >
       <Field

@@ -6,6 +6,7 @@ import { segment } from '../lib/http'
 import { link } from '../lib/route'
 import { ProduceButton, ProducedNotice, type Produced } from '../records/Produce'
 import { RecordsTab } from '../records/RecordsTab'
+import { TransactionsTab } from '../transactions/TransactionsTab'
 import { PageHeader, Tabs } from '../ui/Page'
 import { Loaded } from '../ui/States'
 import { Badge } from '../ui/Status'
@@ -15,7 +16,6 @@ import { PartitionsTab } from './PartitionsTab'
 import { SettingsTab } from './SettingsTab'
 import { TopicActions } from './TopicActions'
 import { TopicSummary } from './TopicSummary'
-import { TransactionsTab } from './TransactionsTab'
 
 // The keys appear in links and must not change.
 const TABS = { events: 'Records', readers: 'Consumers', transactions: 'Transactions', partitions: 'Partitions', settings: 'Settings' }
@@ -39,9 +39,15 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
   const generation = useGeneration(resource.value)
   const [produced, setProduced] = useState<Produced>()
   const current = Object.hasOwn(TABS, tab) ? tab : 'events' // in a link to a record, this segment is the partition
+  const badges = (
+    <>
+      {resource.value?.internal && <Badge>Internal</Badge>}
+      {resource.value?.compacted && <Badge>Compacted</Badge>}
+    </>
+  )
   return (
     <>
-      <PageHeader title={name} parent={{ title: 'Topics', href: link('topics') }} detail={resource.value?.compacted && <Badge>Compacted</Badge>}>
+      <PageHeader title={name} parent={{ title: 'Topics', href: link('topics') }} detail={badges}>
         {mayChange && resource.value && (
           <>
             <ProduceButton topic={name} onProduced={setProduced} />

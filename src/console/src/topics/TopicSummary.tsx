@@ -7,6 +7,7 @@ import { link } from '../lib/route'
 import { Stat, Stats } from '../ui/Panel'
 import { Notice } from '../ui/Status'
 import type { Topic } from './api'
+import { Growth } from './Growth'
 
 const POLL_MS = 5000
 
@@ -30,11 +31,13 @@ export function TopicSummary({ topic }: { topic: Topic }) {
     <>
       {!topic.known && <Notice tone="warn">The record count is unknown because some partitions have no leader.</Notice>}
       <Stats>
-        <Stat label={topic.compacted ? 'Records, at most' : 'Records'}>{count(topic.known ? topic.events : null)}</Stat>
+        <Stat label={topic.compacted ? 'Records, at most' : 'Records'}>{count(topic.known ? topic.records : null)}</Stat>
         <Stat label="Partitions">{count(topic.total)}</Stat>
         <Stat label="Size per node">{bytes(topic.known ? topic.bytes : null)}</Stat>
         <Stat label="Records/s">{count(topic.events_per_second)}</Stat>
-        <Stat label="Growth per day">{bytes(topic.bytes_per_day)}</Stat>
+        <Stat label="Growth per day">
+          <Growth topic={topic} />
+        </Stat>
         <Stat label="Newest record">{typeof newest === 'number' ? `${duration(Math.max(0, Date.now() - newest))} ago` : MISSING}</Stat>
         <Stat label="Retention">{topic.retention?.words ?? MISSING}</Stat>
         <Stat label="Highest consumer lag">

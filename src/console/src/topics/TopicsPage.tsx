@@ -4,7 +4,7 @@ import { useCluster } from '../cluster/context'
 import { bytes, count, plural } from '../lib/format'
 import { usePolled } from '../lib/hooks'
 import { query } from '../lib/http'
-import { link, setParameters, useListView, useRoute } from '../lib/route'
+import { link, useListView } from '../lib/route'
 import { DialogButton } from '../ui/Dialog'
 import { Checkbox, SearchBox } from '../ui/Field'
 import { PageHeader } from '../ui/Page'
@@ -15,6 +15,16 @@ import { Badge } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
 import type { TopicList, TopicRow } from './api'
 import { CreateTopic } from './CreateTopic'
+import { Growth } from './Growth'
+import { useFlag } from './useFlag'
+
+function topicLink({ name, internal }: TopicRow) {
+  return (
+    <>
+      <a href={link('topics', name)}>{name}</a> {internal && <Badge>Internal</Badge>}
+    </>
+  )
+}
 
 function replication(topic: TopicRow) {
   if (topic.without_leader > 0) return <Badge tone="bad">{count(topic.without_leader)} without a leader</Badge>
@@ -23,25 +33,30 @@ function replication(topic: TopicRow) {
 }
 
 const columns: Column<TopicRow>[] = [
-  { title: 'Topic', sort: 'name', cell: (topic) => <a href={link('topics', topic.name)}>{topic.name}</a> },
+  { title: 'Topic', sort: 'name', cell: topicLink },
   { title: 'Replicas', cell: replication },
   { title: 'Partitions', kind: 'numeric', sort: 'partitions', cell: (topic) => count(topic.partitions) },
-  { title: 'Records', kind: 'numeric', sort: 'events', cell: (topic) => (topic.without_leader === 0 ? count(topic.events) : 'Unknown') },
+  { title: 'Records', kind: 'numeric', sort: 'records', cell: (topic) => (topic.without_leader === 0 ? count(topic.records) : 'Unknown') },
   { title: 'Records/s', kind: 'numeric', sort: 'events_per_second', cell: (topic) => count(topic.events_per_second) },
   { title: 'Size', kind: 'numeric', sort: 'bytes', cell: (topic) => bytes(topic.bytes) },
-  { title: 'Growth per day', kind: 'numeric', sort: 'bytes_per_day', cell: (topic) => bytes(topic.bytes_per_day) },
+  { title: 'Growth per day', kind: 'numeric', sort: 'bytes_per_day', cell: (topic) => <Growth topic={topic} /> },
 ]
 
 export function TopicsPage() {
   const { mayChange, bootstrap } = useCluster()
   const view = useListView('name')
   const { filter, offset, sort } = view
-  const hideEmpty = useRoute().parameters.get('filled') === 'true'
-  const list = usePolled<TopicList>(`/api/topics?${query({ filter, offset, sort, filled: hideEmpty ? 'true' : '', limit: PAGE_SIZE })}`)
+  const hideEmpty = useFlag('filled')
+  const showInternal = useFlag('internal')
+  const flags = { filled: String(hideEmpty.checked), internal: String(showInternal.checked) }
+  const list = usePolled<TopicList>(`/api/topics?${query({ filter, offset, sort, ...flags, limit: PAGE_SIZE })}`)
+  const internal = list.value?.internal_topics
+  const empty = `No topic matches the filter.${internal && !showInternal.checked ? ' Internal topics are hidden.' : ''}`
   const tools = (
     <>
       <SearchBox label="Filter by name" value={filter} onChange={view.setFilter} />
-      <Checkbox label="Hide empty topics" checked={hideEmpty} onChange={(hide) => setParameters({ filled: hide ? 'true' : '', offset: undefined })} />
+      <Checkbox label="Hide empty topics" {...hideEmpty} />
+      <Checkbox label={`Show internal topics${internal ? ` (${count(internal)})` : ''}`} {...showInternal} />
     </>
   )
   return (
@@ -63,7 +78,7 @@ export function TopicsPage() {
                 </p>
               </Empty>
             ) : (
-              <Table label="Topics" columns={columns} rows={topics} rowKey={({ name }) => name} empty="No topic matches the filter." server={{ view, total: found }} />
+              <Table label="Topics" columns={columns} rows={topics} rowKey={({ name }) => name} empty={empty} server={{ view, total: found }} />
             )
           }
         </Loaded>

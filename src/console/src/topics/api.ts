@@ -1,20 +1,26 @@
-export interface TopicRow {
+export interface TopicFigures {
   name: string
-  partitions: number
-  replicas: number
-  without_leader: number
-  behind: number
-  events: number
+  internal: boolean
+  records: number
   end: number
   bytes: number | null // per node; this field and the next two are null until they are measured
   events_per_second: number | null
   bytes_per_day: number | null
+  growth_partial: boolean // if true, `bytes_per_day` may be only the amount received so far
+}
+
+export interface TopicRow extends TopicFigures {
+  partitions: number
+  replicas: number
+  without_leader: number
+  behind: number
 }
 
 export interface TopicList {
   at: number
   total: number
   partitions: number
+  internal_topics: number
   found: number
   topics: TopicRow[]
 }
@@ -29,16 +35,10 @@ export interface PartitionRow {
   bytes: number | null
 }
 
-export interface Topic {
-  name: string
+export interface Topic extends TopicFigures {
   total: number
-  events: number
-  end: number
   known: boolean // false if a partition has no leader, which makes the counts incomplete
-  compacted: boolean // if true, `events` is an upper bound
-  bytes: number | null
-  events_per_second: number | null
-  bytes_per_day: number | null
+  compacted: boolean // if true, `records` is an upper bound
   newest_ms?: number | null
   retention: { words: string } | null // null if the user may not read the settings
   partitions: PartitionRow[]
@@ -46,29 +46,25 @@ export interface Topic {
 
 export interface Setting {
   name: string
-  value: string | null
+  category: string
+  explanation: string
+  has_effect: boolean // false if the setting exists only for compatibility with Kafka
+  type: 'integer' | 'number' | 'boolean' | 'text' | 'choice'
+  unit: 'ms' | 'bytes' | null
+  min: string | null
+  max: string | null
+  choices: string[]
+  special_values: Record<string, string>
+  default: string | null // null if the user may not see it
+}
+
+export interface TopicSetting extends Setting {
+  value: string
   source: string
-  is_read_only: boolean
+  changed: boolean // the topic overrides the default
 }
 
 export interface RecordDeletion {
   events: number
   partitions: { partition: number; first: number; to: number }[]
-}
-
-// An open transaction in one partition. Fields are null if the user may not see them or the coordinator did not respond.
-export interface OpenTransaction {
-  transactional_id: string | null
-  producer_id: number
-  producer_epoch: number
-  partition: number
-  first_offset: number
-  open_ms: number | null
-  timeout_ms: number | null
-}
-
-export interface TransactionList {
-  open: OpenTransaction[] // the oldest first
-  found: number
-  complete: boolean // the leaders of all partitions responded
 }

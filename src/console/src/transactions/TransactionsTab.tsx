@@ -1,4 +1,4 @@
-import { count, duration, MISSING } from '../lib/format'
+import { count } from '../lib/format'
 import { usePolled } from '../lib/hooks'
 import { query, segment } from '../lib/http'
 import { link, linkWith, useListView } from '../lib/route'
@@ -9,22 +9,20 @@ import { Panel } from '../ui/Panel'
 import { Loaded } from '../ui/States'
 import { Notice } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
-import type { OpenTransaction, TransactionList } from './api'
+import type { PartitionTransaction, TopicTransactionList } from './api'
+import { useTransactionColumns } from './columns'
 
-function columnsOf(topic: string): Column<OpenTransaction>[] {
+function columnsOf(topic: string): Column<PartitionTransaction>[] {
   return [
-    { title: 'Transactional id', cell: (row) => row.transactional_id ?? MISSING },
-    { title: 'Producer', kind: 'long', cell: (row) => `${row.producer_id}, epoch ${row.producer_epoch}` },
     { title: 'Partition', kind: 'numeric', cell: (row) => row.partition },
     { title: 'First offset', kind: 'numeric', cell: (row) => <a href={link('topics', topic, row.partition, row.first_offset)}>{count(row.first_offset)}</a> },
-    { title: 'Open for', kind: 'numeric', cell: (row) => duration(row.open_ms) },
-    { title: 'Timeout', kind: 'numeric', cell: (row) => duration(row.timeout_ms) },
   ]
 }
 
 export function TransactionsTab({ topic }: { topic: string }) {
   const view = useListView()
-  const list = usePolled<TransactionList>(`/api/topics/${segment(topic)}/transactions?${query({ offset: view.offset, limit: PAGE_SIZE })}`)
+  const list = usePolled<TopicTransactionList>(`/api/topics/${segment(topic)}/transactions?${query({ offset: view.offset, limit: PAGE_SIZE })}`)
+  const columns = useTransactionColumns(columnsOf(topic), list.reload)
   const oldest = list.value?.open[0]?.transactional_id
   const commands = (
     <CommandMenu>
@@ -46,9 +44,9 @@ export function TransactionsTab({ topic }: { topic: string }) {
               )}
               <Table
                 label="Open transactions"
-                columns={columnsOf(topic)}
+                columns={columns}
                 rows={open}
-                rowKey={(row) => `${row.producer_id} ${row.partition}`}
+                rowKey={(row) => `${row.producer_id} ${row.partition} ${row.first_offset}`}
                 empty={complete ? 'No transaction is open in this topic.' : 'No transaction is open in the available partitions.'}
                 server={{ view, total: found }}
               />
