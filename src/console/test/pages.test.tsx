@@ -117,5 +117,5 @@ test('a node page explains why a list is missing', () => {
   const node: NodeDetails = { id: 3, version: '0.2.0', data_cores: [], settings: null, clients: null, clients_dropped: 0, denied: [] }
   shows(<Details node={node} tab="configuration" />, 'runs release 0.2.0')
   shows(<Details node={{ ...node, data_cores: null }} tab="cores" />, 'does not respond')
-  shows(<Details node={{ ...node, denied: ['clients'] }} tab="clients" />, 'DescribeConfigs')
+  shows(<Details node={{ ...node, denied: ['clients'] }} tab="clients" />, 'Alter permission')
 })

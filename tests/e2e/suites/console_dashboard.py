@@ -72,7 +72,8 @@ def a_dead_node_comes_first_and_many_warnings_leave_room_for_the_charts(context:
         opened.locator(".page.stale").wait_for()
         opened.get_by_role("link", name="Open on node 2").click()
         opened.wait_for_url(f"{second}/#/nodes/3/configuration")
-        opened.get_by_text("Writes have stopped").wait_for()
+        opened.get_by_role("link", name="View details").click()
+        attention.get_by_text("Nodes 1 and 3 are unreachable.", exact=True).wait_for()
 
 
 @test(timeout=300)
@@ -91,6 +92,8 @@ def idle_consumer_groups_are_muted_and_unmuted(context: Context) -> None:
         billing = attention.get_by_role("listitem").filter(has_text="Consumer group billing has no active members.")
         billing.get_by_role("button", name="Next steps").click()
         check_equal(billing.locator("code").inner_text(), f"esctl -b {cluster.bootstrap} group describe billing", "the only suggested command")
+        opened.get_by_role("region", name="Highest lag").get_by_role("link", name=odd).wait_for()
+        check_equal(opened.get_by_text("Produce your first record").count(), 0, "first steps in a cluster that has records")
         click("Show muted")
         check_accessible(opened)
         click("Mute billing")
@@ -113,6 +116,7 @@ def a_new_cluster_shows_working_commands_and_then_a_curve(context: Context) -> N
         picture(context, opened, "new")
         outputs = [succeeds(context, *shlex.split(command)[1:]) for command in guide.locator("code").all_inner_texts()]
         check_equal(outputs[-1].strip(), "hello", "the consumed record")
+        guide.get_by_role("button", name="Dismiss").click()
         guide.wait_for(state="detached")
         with opened.expect_response(lambda response: response.url.endswith("/api/history?minutes=10") and response.ok) as history:
             plot = opened.get_by_role("slider", name="Record throughput")

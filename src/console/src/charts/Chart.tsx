@@ -3,7 +3,7 @@ import type uPlot from 'uplot'
 
 import { MISSING, time } from '../lib/format'
 import './charts.css'
-import { marksAt, marksInRange, type History, type Series } from './history'
+import { latest, marksAt, marksInRange, type History, type Series } from './history'
 import { COLORS, createPlot } from './plot'
 import { UNITS, type UnitName } from './units'
 
@@ -102,7 +102,7 @@ export function Chart(props: ChartProps) {
   const marks = hasData ? marksInRange(history) : []
   const legend = (
     <div className="legend row">
-      {series.map(({ label, values, current = values?.at(-1) ?? values?.at(-2) }, index) => (
+      {series.map(({ label, values, current = latest(values) }, index) => (
         <button key={label} type="button" aria-pressed={!hidden.includes(label)} onClick={() => toggle(label)}>
           <Swatch index={index} /> {label} <strong className="numeric">{formatted(unit, current)}</strong>
         </button>

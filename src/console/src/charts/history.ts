@@ -62,8 +62,9 @@ export interface Series {
   current?: number | null // replaces the last point in the legend
 }
 
-export function lastKnown(values: Values | undefined): number | null {
-  return values?.filter((value) => value !== null).at(-1) ?? null
+// The last point is null until its first measurement.
+export function latest(values: Values | undefined): number | null {
+  return values?.at(-1) ?? values?.at(-2) ?? null
 }
 
 export function perNode(history: History, name: string): Series[] {

@@ -12,7 +12,8 @@ import { CoresTab } from './CoresTab'
 const POLL_MS = 5000
 
 function whyMissing({ id, version, denied, data_cores: cores }: NodeDetails, list: string) {
-  if (denied.includes(list)) return { icon: Lock, title: `You need the DescribeConfigs permission on the cluster to view a node's ${list}.` }
+  const permission = list === 'clients' ? 'Alter' : 'DescribeConfigs'
+  if (denied.includes(list)) return { icon: Lock, title: `You need the ${permission} permission on the cluster to view a node's ${list}.` }
   if (cores === null) return { icon: ServerOff, title: `Node ${id} does not respond, so its ${list} are unknown.` }
   return { icon: CircleArrowUp, title: `Node ${id} runs release ${version}. Upgrade it to view its ${list} here.` }
 }

@@ -13,10 +13,18 @@ import { MuteContext } from './MuteButton'
 
 const POLL_MS = 5000
 const NO_PROBLEMS: Attention = { items: [], summaries: [], muted: [], muted_count: 0 }
+const UNREACHABLE = /^node (\d+) is unreachable$/
+
+function mergeUnreachable(trouble: string[]): string[] {
+  const ids = trouble.flatMap((text) => UNREACHABLE.exec(text)?.[1] ?? [])
+  if (ids.length < 2) return trouble
+  const merged = `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)} are unreachable`
+  return [...new Set(trouble.map((text) => (UNREACHABLE.test(text) ? merged : text)))]
+}
 
 // Cluster problems come from the live state, so that they agree with the headline and appear even if the poll fails.
 function clusterProblems({ trouble, level }: ClusterState): Problem[] {
-  return trouble.map((text) => ({
+  return mergeUnreachable(trouble).map((text) => ({
     level: level === 'bad' ? 'bad' : 'warn',
     kind: 'cluster',
     sentence: sentence(text),

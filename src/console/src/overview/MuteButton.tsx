@@ -3,13 +3,13 @@ import { createContext, useContext } from 'react'
 import { useCluster } from '../cluster/context'
 import { count } from '../lib/format'
 import { useAction } from '../lib/hooks'
-import { request, segment } from '../lib/http'
+import { HttpError, request, segment } from '../lib/http'
 import { Button } from '../ui/Button'
 import { ErrorNotice } from '../ui/Status'
 
 export const MuteContext = createContext(() => {}) // called after a consumer group has been muted or unmuted
 
-// Toggles the warning about idle consumer groups. A failure for one of them does not stop the others.
+// Toggles the warning about idle consumer groups. An error stops the remaining requests, unless it concerns only one of them.
 export function MuteButton({ groups, muted }: { groups: string[]; muted: boolean }) {
   const { mayChange, stale } = useCluster()
   const onChange = useContext(MuteContext)
@@ -17,12 +17,19 @@ export function MuteButton({ groups, muted }: { groups: string[]; muted: boolean
   if (!mayChange) return null
   const verb = muted ? 'Unmute' : 'Mute'
   const toggle = async () => {
-    const failures: string[] = []
+    let changed = false
+    let failure = ''
     for (const group of groups) {
-      await request(`/api/groups/${segment(group)}`, 'PATCH', { muted: !muted }).catch(({ message }: Error) => failures.push(`${group}: ${message}`))
+      try {
+        await request(`/api/groups/${segment(group)}`, 'PATCH', { muted: !muted })
+        changed = true
+      } catch (cause) {
+        failure ||= (cause as Error).message
+        if (!(cause instanceof HttpError && [403, 404].includes(cause.status))) break
+      }
     }
-    if (failures.length < groups.length) onChange()
-    if (failures.length > 0) throw new Error(`Cannot ${verb.toLowerCase()} ${failures[0]}`)
+    if (changed) onChange()
+    if (failure) throw new Error(`${verb} failed: ${failure}`)
   }
   const single = groups.length === 1
   return (

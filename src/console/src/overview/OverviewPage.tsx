@@ -27,16 +27,15 @@ const hasNoRecords = ({ total, topics }: TopicList) => total === topics.length &
 function Dashboard({ state }: { state: ClusterState }) {
   const { stale } = useCluster()
   const history = useHistory()
-  const recent = usePolled<History>(`/api/history?minutes=2&top_groups=${RANKED}`, POLL_MS) // the current lag, for any selected range
+  const recent = usePolled<History>(`/api/history?minutes=1&top_groups=${RANKED}`, POLL_MS) // the current lag, for any selected range
   const topics = usePolled<TopicList>(`/api/topics?internal=false&sort=-events_per_second&limit=${RANKED}`, POLL_MS)
-  const isNew = state.level !== 'bad' && topics.value !== undefined && hasNoRecords(topics.value)
   return (
     <>
       <Health state={state} />
-      <div className={isNew ? 'dashboard new' : 'dashboard'}>
+      <div className="dashboard">
         <AttentionPanel state={state} />
         <div className="stack">
-          {isNew && <FirstRecord topic={topics.value?.topics[0]?.name} />}
+          <FirstRecord isEmpty={state.level === 'ok' && topics.value !== undefined && hasNoRecords(topics.value)} />
           <Loaded resource={history}>{(value) => <KeyCharts history={value} recent={recent.error && !stale ? undefined : recent.value} state={state} />}</Loaded>
           <Panel>
             <NodeSummaryTable nodes={state.nodes} />

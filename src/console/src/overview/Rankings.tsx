@@ -1,5 +1,5 @@
 // The topics and consumer groups that contribute most to the charts.
-import { lastKnown, type History } from '../charts/history'
+import { latest, type History } from '../charts/history'
 import { bytes, count, duration } from '../lib/format'
 import type { Polled } from '../lib/hooks'
 import { link } from '../lib/route'
@@ -22,8 +22,8 @@ const topicColumns: Column<TopicRow>[] = [
 
 const groupColumns: Column<NonNullable<History['groups']>[number]>[] = [
   { title: 'Consumer group', cell: ({ group }) => nameLink('groups', group) },
-  { title: 'Records', kind: 'numeric', cell: ({ series }) => count(lastKnown(series['lag_events'])) },
-  { title: 'Time', kind: 'numeric', cell: ({ series }) => duration(lastKnown(series['lag_ms'])) },
+  { title: 'Records', kind: 'numeric', cell: ({ series }) => count(latest(series['lag_events'])) },
+  { title: 'Time', kind: 'numeric', cell: ({ series }) => duration(latest(series['lag_ms'])) },
 ]
 
 export function BusiestTopics({ topics }: { topics: Polled<TopicList> }) {
@@ -38,7 +38,7 @@ export function BusiestTopics({ topics }: { topics: Polled<TopicList> }) {
 }
 
 export function LaggingGroups({ recent }: { recent: Polled<History> }) {
-  const rows = recent.value?.groups?.filter(({ series }) => lastKnown(series['lag_events']) !== 0) ?? []
+  const rows = recent.value?.groups?.filter(({ series }) => latest(series['lag_events']) !== 0) ?? []
   return (
     <Panel title="Highest lag">
       <Loaded resource={recent}>
