@@ -27,6 +27,27 @@ bool take(std::string_view& text, std::string_view any_of) {
   return true;
 }
 
+// Removes the digits of a fraction of a second, and returns it in milliseconds.
+std::optional<int> take_fraction(std::string_view& text) {
+  std::optional<int> milliseconds;
+  int weight = 100;
+  while (const auto digit = take_number(text, 1)) {
+    milliseconds = milliseconds.value_or(0) + *digit * weight;
+    weight /= 10;
+  }
+  return milliseconds;
+}
+
+// Parses "Z", "+02", "+0200" or "-03:30" into minutes east of UTC.
+std::optional<int> parse_utc_offset(std::string_view text) {
+  if (text == "Z" || text == "z") return 0;
+  const int sign = text.starts_with('-') ? -1 : 1;
+  const auto hours = take(text, "+-") ? take_number(text, 2) : std::nullopt;
+  const auto minutes = take(text, ":") || !text.empty() ? take_number(text, 2) : 0;
+  if (!hours || !minutes || !text.empty() || *hours > 23 || *minutes > 59) return std::nullopt;
+  return sign * (*hours * 60 + *minutes);
+}
+
 std::optional<std::int64_t> parse_date(std::string_view text) {
   std::tm date{};
   const auto year = take_number(text, 4);
@@ -35,25 +56,30 @@ std::optional<std::int64_t> parse_date(std::string_view text) {
   if (!month || !take(text, "-")) return std::nullopt;
   const auto day = take_number(text, 2);
   if (!day) return std::nullopt;
+  if (text.starts_with('+') || text.starts_with('-')) return std::nullopt;  // an offset needs a time
+  std::optional<int> fraction = 0;
   if (take(text, "T ")) {
     const auto hour = take_number(text, 2);
     const auto minute = hour && take(text, ":") ? take_number(text, 2) : std::nullopt;
     if (!minute) return std::nullopt;
-    const auto second = take(text, ":") ? take_number(text, 2) : 0;
+    const bool has_second = take(text, ":");
+    const auto second = has_second ? take_number(text, 2) : 0;
+    if (has_second && take(text, ".,")) fraction = take_fraction(text);
     if (!second || *hour > 23 || *minute > 59 || *second > 60) return std::nullopt;
     date.tm_hour = *hour;
     date.tm_min = *minute;
     date.tm_sec = *second;
   }
-  const bool universal = take(text, "Zz");
-  if (!text.empty() || *month < 1 || *month > 12 || *day < 1 || *day > 31) return std::nullopt;
+  const bool universal = !text.empty();
+  const auto offset = universal ? parse_utc_offset(text) : 0;
+  if (!fraction || !offset || *month < 1 || *month > 12 || *day < 1 || *day > 31) return std::nullopt;
   date.tm_year = *year - 1900;
   date.tm_mon = *month - 1;
   date.tm_mday = *day;
   date.tm_isdst = -1;
   const std::time_t seconds = universal ? ::timegm(&date) : std::mktime(&date);
   if (date.tm_mday != *day) return std::nullopt;  // a nonexistent date, such as February 30
-  return std::int64_t{seconds} * 1000;
+  return std::int64_t{seconds} * 1000 + *fraction - std::int64_t{*offset} * 60'000;
 }
 
 // "64M" and "10G" are powers of two, as in systemd; "5m" is minutes, "2w" weeks.

@@ -12,6 +12,10 @@ TEST(Moment, is_a_date_a_time_or_how_long_ago) {
   EXPECT_EQ(parse_moment("1970-01-02Z", kNow), 24 * kHour);
   EXPECT_EQ(parse_moment("2026-03-01T14:30:05Z", kNow), 1'772'375'405'000);
   EXPECT_EQ(parse_moment("2026-03-01 14:30Z", kNow), 1'772'375'400'000);
+  EXPECT_EQ(parse_moment("2026-03-01T16:30:05.25+02:00", kNow), 1'772'375'405'250);
+  EXPECT_EQ(parse_moment("2026-03-01T11:00:05,123456789-0330", kNow), 1'772'375'405'123);
+  EXPECT_EQ(parse_moment("2026-03-01T14:30+24:00", kNow), std::nullopt);
+  EXPECT_EQ(parse_moment("2026-03-01-14:30", kNow), std::nullopt);
   EXPECT_EQ(parse_moment("2h", kNow), kNow - 2 * kHour);
   EXPECT_EQ(parse_moment("5m", kNow), kNow - kHour / 12);
 }
