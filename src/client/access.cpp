@@ -338,7 +338,9 @@ std::string bootstrap_servers_of(Settings& properties) {
   for (std::string item; std::getline(list, item, ',');) {
     std::string_view address = strip_blanks(item);
     if (address.contains("://")) address.remove_prefix(address.find("://") + 3);
-    if (!address.empty()) addresses.append(addresses.empty() ? "" : ",").append(address);
+    if (address.empty()) continue;
+    addresses.append(addresses.empty() ? "" : ",").append(address);
+    if (!address.contains(':') || address.ends_with(']')) addresses += ":9092";  // as in librdkafka
   }
   return addresses;
 }

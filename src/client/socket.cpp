@@ -1,5 +1,6 @@
 #include "esc/client/socket.h"
 
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -55,9 +56,15 @@ int connect_to(int family, const sockaddr* target, socklen_t target_bytes, Deadl
 int connect_to_path(const std::string& path, Deadline deadline) {
   sockaddr_un target{};
   target.sun_family = AF_UNIX;
-  if (path.size() >= sizeof target.sun_path) return -ENAMETOOLONG;
-  path.copy(target.sun_path, path.size());
-  return connect_to(AF_UNIX, reinterpret_cast<const sockaddr*>(&target), sizeof target, deadline);
+  // A path that does not fit into the address is reached through a descriptor.
+  const bool fits = path.size() < sizeof target.sun_path;
+  const int file = fits ? -1 : ::open(path.c_str(), O_PATH | O_CLOEXEC);
+  if (!fits && file < 0) return -errno;
+  const std::string name = fits ? path : "/proc/self/fd/" + std::to_string(file);
+  name.copy(target.sun_path, name.size());
+  const int fd = connect_to(AF_UNIX, reinterpret_cast<const sockaddr*>(&target), sizeof target, deadline);
+  if (!fits) ::close(file);
+  return fd;
 }
 
 // Tries each address until one connects.
