@@ -14,13 +14,15 @@ constexpr const char* kNodeSocket = "/var/lib/escd/admin.sock";  // of the insta
 
 }  // namespace
 
+std::string admin_socket(const Options& options) {
+  if (!options.socket.empty()) return std::filesystem::absolute(options.socket).string();
+  return !options.names_bootstrap && ::access(kNodeSocket, R_OK | W_OK) == 0 ? kNodeSocket : "";
+}
+
 Result<Client> connect_as_administrator(const Options& options) {
-  const Deadline deadline = options.deadline();
-  if (!options.socket.empty())
-    return connect_to(std::filesystem::absolute(options.socket).string(), deadline);
-  if (!options.names_bootstrap && ::access(kNodeSocket, R_OK | W_OK) == 0)
-    return connect_to(kNodeSocket, deadline);
-  return connect_any(options.addresses(), deadline);
+  const std::string socket = admin_socket(options);
+  return socket.empty() ? connect_any(options.addresses(), options.deadline())
+                        : connect_to(socket, options.deadline());
 }
 
 }  // namespace esc::esctl

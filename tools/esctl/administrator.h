@@ -12,9 +12,10 @@
 
 namespace esc::esctl {
 
-// Connects to --socket if it is given. Otherwise, uses the local admin socket if it is accessible and no
-// bootstrap server was specified, or else a bootstrap server. Any client of an admin socket is an
-// administrator.
+// Returns --socket if it is given. Otherwise, returns the local admin socket if it is accessible and no
+// bootstrap server was specified, or else an empty string. Any client of an admin socket is an administrator.
+[[nodiscard]] std::string admin_socket(const Options& options);
+// Connects to admin_socket(), or else to a bootstrap server.
 [[nodiscard]] Result<Client> connect_as_administrator(const Options& options);
 
 // Creates an administrator. Fails with Errc::already_exists if the user exists.

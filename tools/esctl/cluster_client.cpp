@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <thread>
 
 #include "esc/client/remedy.h"
@@ -18,6 +19,8 @@ using Clock = std::chrono::steady_clock;
 using wire::ErrorCode;
 
 constexpr auto kRetryPause = std::chrono::milliseconds(10);
+constexpr auto kControllerPause = std::chrono::milliseconds(50);
+constexpr auto kControllerWaitMax = std::chrono::seconds(5);
 
 // Empty when the topic exists now.
 Result<ErrorCode> create_once(const Bootstrap& bootstrap, const RequestedTopic& requested,
@@ -61,7 +64,24 @@ Result<Client> connect_any(const Bootstrap& bootstrap, Deadline deadline) {
 }
 
 Result<Client> connect_controller(const Bootstrap& bootstrap, Deadline deadline) {
-  return cluster_at(bootstrap).controller(deadline);
+  client::BlockingCluster cluster = cluster_at(bootstrap);
+  const auto wait = std::min<Clock::duration>((deadline - Clock::now()) / 2, kControllerWaitMax);
+  const Deadline retries_end = Clock::now() + wait;
+  do {
+    auto any = cluster.any(deadline);
+    if (!any) return any;
+    const auto metadata = metadata_of(*any, {});
+    if (!metadata) return std::unexpected(metadata.error());
+    const std::string address = client::address_in(metadata->message, metadata->message.controller_id);
+    if (address == any->address()) return any;
+    if (!address.empty()) {
+      auto controller = connect_to(address, std::min<Deadline>(deadline, Clock::now() + wait));
+      if (controller) controller->set_deadline(deadline);
+      if (controller || !is_transient(controller.error())) return controller;
+    }
+    std::this_thread::sleep_for(kControllerPause);
+  } while (Clock::now() < retries_end);
+  return cluster.controller(deadline);
 }
 
 Result<TopicMap> find_leaders(const Bootstrap& bootstrap, std::string_view topic, Deadline deadline) {

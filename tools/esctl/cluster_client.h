@@ -16,7 +16,7 @@ namespace esc::esctl {
 
 // Connects to a responsive node, preferring one that reports a controller.
 [[nodiscard]] Result<Client> connect_any(const Bootstrap& bootstrap, Deadline deadline);
-// Connects to the controller.
+// Connects to the controller. If it has failed, waits for an election during a part of the remaining time.
 [[nodiscard]] Result<Client> connect_controller(const Bootstrap& bootstrap, Deadline deadline);
 
 using client::TopicMap;

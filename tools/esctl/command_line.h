@@ -50,6 +50,7 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen);
 void add_node(CLI::App& root, const Options& options, Command& chosen);
 void add_config(CLI::App& root, Options& options, Command& chosen);
 void add_context(CLI::App& root, const Options& options, Command& chosen);
+void add_debug(CLI::App& root, Options& options, Command& chosen);
 void add_dev(CLI::App& root, const Options& options, Command& chosen);
 void add_drill(CLI::App& root, const Options& options, Command& chosen);
 void add_wal(CLI::App& root, const Options& options, Command& chosen);

@@ -267,6 +267,8 @@ struct WalDumpOptions {
 // These commands rotate the CA and the cluster secret.
 [[nodiscard]] Status secure_change_ca(const Options& options, const SecureOptions& requested);
 [[nodiscard]] Status secure_change_secret(const Options& options, const SecureOptions& requested);
+// Writes the archive to `file`, to standard output for "-", or under a default name if `file` is empty.
+[[nodiscard]] Status debug_bundle(const Options& options, const std::string& file);
 // Prints WAL files without contacting a server. If it finds corruption, it finishes printing and then fails
 // with Errc::corruption.
 [[nodiscard]] Status wal_dump(const Options& options, const WalDumpOptions& dump);

@@ -31,13 +31,13 @@ std::string check_environment(const ConnectionOptions& given) {
   return error.empty() ? error : "ESC_BOOTSTRAP: " + shown(error);
 }
 
-Result<ConnectionSettings> with_command_config(ConnectionSettings settings) {
+Result<ConnectionSettings> with_command_config(ConnectionSettings settings, bool uses_servers) {
   client::program_access() = {};
   const auto warnings = client::use_command_config(settings.command_config, client::BootstrapServers::use);
   if (!warnings) return std::unexpected(warnings.error());
   for (const std::string& warning : *warnings) fmt::print(stderr, "esctl: {}\n", warning);
   const std::string& servers = client::program_access().bootstrap;
-  if (!settings.bootstrap.empty() || servers.empty()) return settings;
+  if (!uses_servers || !settings.bootstrap.empty() || servers.empty()) return settings;
   if (const std::string error = check_address(servers); !error.empty())
     return fail(Errc::invalid_argument,
                 fmt::format("{}: bootstrap.servers: {}", shown(settings.command_config), shown(error)));
@@ -46,7 +46,7 @@ Result<ConnectionSettings> with_command_config(ConnectionSettings settings) {
   return settings;
 }
 
-Result<ConnectionSettings> choose_connection(const ConnectionOptions& given, bool uses_current_context) {
+Result<ConnectionSettings> choose_connection(const ConnectionOptions& given, bool uses_saved_address) {
   const bool by_option = !given.context.empty() || !given.bootstrap.empty();
   if (const std::string name = by_option ? given.context : environment_value("ESC_CONTEXT"); !name.empty()) {
     const auto named = settings_of_context(name, by_option ? "--context" : "ESC_CONTEXT", given);
@@ -55,10 +55,11 @@ Result<ConnectionSettings> choose_connection(const ConnectionOptions& given, boo
   auto direct = with_command_config(
       {.bootstrap = by_option ? given.bootstrap : environment_value("ESC_BOOTSTRAP"),
        .source = by_option ? "--bootstrap" : "ESC_BOOTSTRAP",
-       .command_config = given.command_config.value_or(environment_value("ESC_COMMAND_CONFIG"))});
+       .command_config = given.command_config.value_or(environment_value("ESC_COMMAND_CONFIG"))},
+      uses_saved_address);
   if (!direct || !direct->bootstrap.empty()) return direct;
   direct->source = "default";
-  const auto name = uses_current_context ? current_context() : std::string();
+  const auto name = uses_saved_address ? current_context() : std::string();
   if (!name) return std::unexpected(name.error());
   if (name->empty()) return direct;
   auto current = settings_of_context(*name, "current context", given);

@@ -28,10 +28,12 @@ struct ConnectionSettings {
 // Returns the usage error in the environment variables that apply, or an empty string.
 [[nodiscard]] std::string check_environment(const ConnectionOptions& given);
 // Loads the properties file into client::program_access() and prints its warnings. The file's
-// bootstrap.servers apply if `settings` has no address.
-[[nodiscard]] Result<ConnectionSettings> with_command_config(ConnectionSettings settings);
-// Chooses the settings, and loads their properties file.
+// bootstrap.servers apply if `uses_servers` is true and `settings` has no address.
+[[nodiscard]] Result<ConnectionSettings> with_command_config(ConnectionSettings settings,
+                                                             bool uses_servers = true);
+// Chooses the settings, and loads their properties file. Without `uses_saved_address`, neither
+// bootstrap.servers nor the current context selects the cluster.
 [[nodiscard]] Result<ConnectionSettings> choose_connection(const ConnectionOptions& given,
-                                                           bool uses_current_context);
+                                                           bool uses_saved_address);
 
 }  // namespace esc::esctl

@@ -98,7 +98,7 @@ std::string nodes_text(const LocalCluster& cluster) {
 
 // A majority commits; the last node may still be on its way.
 Status all_respond(const LocalCluster& cluster, Deadline deadline) {
-  for (const std::string& address : cluster.kafka_addresses()) {
+  for (const std::string& address : cluster.admin_addresses()) {
     if (const auto client = connect_to(address, deadline); !client) return std::unexpected(client.error());
   }
   return {};
@@ -136,7 +136,7 @@ Status wait_until_ready(const LocalCluster& cluster, Deadline deadline) {
     if (const auto running = cluster.check_running(); !running) return running;
     // Short, so that the end of a node is noticed; long enough for an election.
     const auto slice = std::min(deadline, Clock::now() + milliseconds(500));
-    const auto canary = commit_canary(cluster.kafka_addresses(), cluster.groups(), slice);
+    const auto canary = commit_canary(cluster.admin_addresses(), cluster.groups(), slice);
     if (canary && canary->all()) {
       const auto answered = all_respond(cluster, slice);
       if (answered) return {};
@@ -150,6 +150,12 @@ Status wait_until_ready(const LocalCluster& cluster, Deadline deadline) {
               fmt::format("not all Raft groups committed a canary record in time ({}). The nodes are still "
                           "running. Check their server logs, or wait longer with --timeout SECONDS",
                           failure));
+}
+
+bool rejects_plain_clients(const LocalCluster& cluster, Deadline deadline) {
+  auto client = connect_to(cluster.kafka_address(1), deadline);
+  const auto metadata = client ? metadata_of(*client, {}) : std::unexpected(client.error());
+  return !metadata && metadata.error().code != Errc::timeout;
 }
 
 Result<ExitCode> dev_up(const Options& options, const DevOptions& dev) {
@@ -179,6 +185,11 @@ Result<ExitCode> dev_up(const Options& options, const DevOptions& dev) {
   fmt::print("{} node{} started. All Raft groups accept writes ({} ms).\n\n{}\nBootstrap: {}\n",
              started.size(), started.size() == 1 ? "" : "s", elapsed, nodes_text(*cluster),
              bootstrap_of(*cluster));
+  if (rejects_plain_clients(*cluster, options.deadline()))
+    fmt::print(
+        "Clients need TLS or authentication (see --command-config). To create the first user, run\n"
+        "esctl user create NAME --administrator, and pass this path with --socket: {}\n",
+        shown(cluster->admin_addresses().front()));
   const std::string named = environment_value("ESC_CONTEXT");
   const auto context = load_context(named.empty() ? current_context().value_or("") : named);
   if (context && context->bootstrap != bootstrap_of(*cluster))
@@ -218,7 +229,7 @@ Result<ExitCode> dev_status(const Options& options, const DevOptions& dev) {
   const std::uint32_t running = cluster->running();
   const auto deadline = std::min(options.deadline(), Clock::now() + milliseconds(2000));
   Result<CanaryResult> canary = fail(Errc::closed, "no node is running; start the cluster with esctl dev up");
-  if (running > 0) canary = commit_canary(cluster->kafka_addresses(), cluster->groups(), deadline);
+  if (running > 0) canary = commit_canary(cluster->admin_addresses(), cluster->groups(), deadline);
   const bool commits = canary && canary->all();
   const Status answers = commits && running == cluster->nodes() ? all_respond(*cluster, deadline) : Status();
   const bool whole = running == cluster->nodes() && answers;

@@ -32,5 +32,7 @@ struct DevOptions {
 [[nodiscard]] Result<LocalCluster> open_local_cluster(const std::string& directory);
 // Waits until every Raft group commits a test record. Fails with Errc::closed if a node exits.
 [[nodiscard]] Status wait_until_ready(const LocalCluster& cluster, Deadline deadline);
+// Returns true if the Kafka listener of a ready cluster requires TLS or authentication.
+[[nodiscard]] bool rejects_plain_clients(const LocalCluster& cluster, Deadline deadline);
 
 }  // namespace esc::esctl

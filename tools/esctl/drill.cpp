@@ -214,6 +214,10 @@ Result<ExitCode> run_drill(const Options& options, const DrillOptions& drill) {
                 "a failover drill needs at least three nodes. Create a cluster with esctl dev up --nodes 3");
   if (const auto ready = wait_until_ready(*cluster, options.deadline()); !ready)
     return std::unexpected(ready.error());
+  if (rejects_plain_clients(*cluster, options.deadline()))
+    return fail(Errc::invalid_argument,
+                "a failover drill needs a cluster without TLS and authentication. Create one with esctl dev "
+                "up --dir DIR");
   const auto stamp = std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1);
   DrillTopic topic(cluster->kafka_addresses(), fmt::format("esctl-drill-{}", stamp));
   const RequestedTopic requested{

@@ -18,6 +18,23 @@ using wire::ErrorCode;
 constexpr std::int16_t kCommitByName = 9;       // later versions identify topics by id
 constexpr std::size_t kOffsetsPerCommit = 500;  // a commit must fit into one Raft entry
 constexpr auto kElectionPause = std::chrono::milliseconds(50);
+constexpr auto kListPause = std::chrono::milliseconds(200);
+
+Result<Reply<wire::MetadataResponse>> coordinating_nodes(const Bootstrap& bootstrap, std::string_view what,
+                                                         Deadline deadline) {
+  for (;;) {
+    auto client = connect_any(bootstrap, deadline);
+    if (!client) return std::unexpected(client.error());
+    auto metadata = metadata_of(*client, {});
+    if (!metadata || metadata->message.controller_id >= 0) return metadata;
+    if (Clock::now() + kElectionPause >= deadline) {
+      return fail(Errc::timeout, fmt::format("no coordinator for {} is available because no majority of the "
+                                             "nodes is reachable. For details, run esctl cluster status",
+                                             what));
+    }
+    std::this_thread::sleep_for(kElectionPause);
+  }
+}
 
 }  // namespace
 
@@ -48,19 +65,31 @@ Result<ErrorCode> ask_coordinator(Session& session, std::string_view name, const
   });
 }
 
-Result<Reply<wire::MetadataResponse>> coordinating_nodes(const Bootstrap& bootstrap, std::string_view what,
-                                                         Deadline deadline) {
-  for (;;) {
-    auto client = connect_any(bootstrap, deadline);
-    if (!client) return std::unexpected(client.error());
-    auto metadata = metadata_of(*client, {});
-    if (!metadata || metadata->message.controller_id >= 0) return metadata;
-    if (Clock::now() + kElectionPause >= deadline) {
-      return fail(Errc::timeout, fmt::format("no coordinator for {} is available because no majority of the "
-                                             "nodes is reachable. For details, run esctl cluster status",
-                                             what));
+Status list_at_coordinators(const Options& options, std::string_view what, const ListAtNode& list) {
+  const std::chrono::milliseconds timeout(options.timeout_ms());
+  Deadline retries_end = Deadline::max();
+  Status status;
+  while (true) {
+    const auto metadata = coordinating_nodes(options.addresses(), what, options.deadline());
+    if (!metadata) {
+      add_failure(status, metadata.error());
+      return status;
     }
-    std::this_thread::sleep_for(kElectionPause);
+    retries_end = std::min<Deadline>(retries_end, Clock::now() + timeout / 2);
+    const auto& brokers = metadata->message.brokers;
+    status = {};
+    for (const auto& broker : brokers) {
+      // A node that hangs must not use up the time of the others.
+      auto client = connect_to(client::address_text(broker.host, broker.port),
+                               Clock::now() + timeout / std::ssize(brokers));
+      if (client) client->set_deadline(options.deadline());
+      const Status listed = client ? list(*client, broker.node_id) : std::unexpected(client.error());
+      if (listed) continue;
+      add_failure(status, {listed.error().code, fmt::format("cannot list the {} that node {} coordinates: {}",
+                                                            what, broker.node_id, listed.error().message)});
+    }
+    if (status || !is_transient(status.error()) || Clock::now() >= retries_end) return status;
+    std::this_thread::sleep_for(kListPause);
   }
 }
 

@@ -19,11 +19,12 @@ using AskCoordinator = std::function<Result<wire::ErrorCode>(Client&)>;
                                                       const AskCoordinator& ask,
                                                       client::KeyType type = client::KeyType::group);
 
-// Returns metadata with the nodes that may be coordinators. Fails without a quorum. `what` names the
-// coordinated objects in the error message.
-[[nodiscard]] Result<Reply<wire::MetadataResponse>> coordinating_nodes(const Bootstrap& bootstrap,
-                                                                       std::string_view what,
-                                                                       Deadline deadline);
+// Calls `list` for each node that may be a coordinator, and collects the errors. It repeats all calls for a
+// part of the timeout, because a failed node soon leaves the metadata and other nodes take over its work. It
+// fails without a quorum. `what` names the coordinated objects in error messages.
+using ListAtNode = std::function<Status(Client&, std::int32_t node)>;
+[[nodiscard]] Status list_at_coordinators(const Options& options, std::string_view what,
+                                          const ListAtNode& list);
 
 // Returns the consumer lag. Fails with Errc::not_found if the consumer group does not exist.
 [[nodiscard]] Result<Reply<wire::GroupLagResponse>> fetch_lag(Session& session, std::string_view group);

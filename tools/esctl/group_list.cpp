@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <map>
 #include <span>
-#include <thread>
 
 #include "commands.h"
 #include "esc/wire/api/list_groups.h"
@@ -17,7 +16,6 @@ namespace esc::esctl {
 namespace {
 
 constexpr std::size_t kPipelinedLagRequests = 32;
-constexpr auto kGroupListPause = std::chrono::milliseconds(200);
 
 struct ListedGroup {
   std::string id;
@@ -28,48 +26,19 @@ struct ListedGroup {
 };
 using ListedGroups = std::map<std::string, ListedGroup>;
 
-// Adds the consumer groups that one node coordinates.
-Status list_of_node(const client::Node& node, Deadline deadline, ListedGroups& groups) {
-  auto client = connect_to(node.address, deadline);
-  if (!client) return std::unexpected(client.error());
-  const auto reply = client->call<wire::ListGroupsResponse>(wire::ListGroupsRequest{});
-  if (!reply) return std::unexpected(reply.error());
-  for (const auto& group : reply->message.groups) {
-    const std::string id = unescape_client_name(group.group_id);
-    groups[id] = {id, std::string(group.group_state), std::string(group.protocol_type), node};
-  }
-  if (reply->message.error_code == wire::ErrorCode::none) return {};
-  return std::unexpected(server_error(node.address, reply->message.error_code, ""));
-}
-
-Status list_of_nodes(const Options& options, wire::Array<wire::MetadataResponse::Broker> brokers,
-                     ListedGroups& groups) {
-  Status status;
-  for (const auto& broker : brokers) {
-    const client::Node node{broker.node_id, client::address_text(broker.host, broker.port)};
-    // A node that hangs must not use up the time of the others.
-    const Deadline deadline =
-        Deadline::clock::now() + std::chrono::milliseconds(options.timeout_ms() / std::ssize(brokers));
-    const Status listed = list_of_node(node, deadline, groups);
-    if (listed) continue;
-    add_failure(status, {listed.error().code,
-                         fmt::format("cannot list the consumer groups that node {} coordinates: {}", node.id,
-                                     listed.error().message)});
-  }
-  return status;
-}
-
-// Retries for a part of the timeout, because a failed node soon leaves the metadata, and other nodes take
-// over its consumer groups. If a node keeps failing, `groups` has the consumer groups of the other nodes.
+// If a node keeps failing, `groups` has the consumer groups of the other nodes.
 Status list_groups(const Options& options, ListedGroups& groups) {
-  const Deadline retries_end = Deadline::clock::now() + std::chrono::milliseconds(options.timeout_ms() / 2);
-  while (true) {
-    const auto metadata = coordinating_nodes(options.addresses(), "consumer groups", options.deadline());
-    if (!metadata) return std::unexpected(metadata.error());
-    Status status = list_of_nodes(options, metadata->message.brokers, groups);
-    if (status || !is_transient(status.error()) || Deadline::clock::now() >= retries_end) return status;
-    std::this_thread::sleep_for(kGroupListPause);
-  }
+  return list_at_coordinators(options, "consumer groups", [&](Client& client, std::int32_t node) -> Status {
+    const auto reply = client.call<wire::ListGroupsResponse>(wire::ListGroupsRequest{});
+    if (!reply) return std::unexpected(reply.error());
+    for (const auto& group : reply->message.groups) {
+      const std::string id = unescape_client_name(group.group_id);
+      groups[id] = {
+          id, std::string(group.group_state), std::string(group.protocol_type), {node, client.address()}};
+    }
+    if (reply->message.error_code == wire::ErrorCode::none) return {};
+    return std::unexpected(server_error(client.address(), reply->message.error_code, ""));
+  });
 }
 
 // Sends all requests before it reads a response. Returns the consumer groups for which a retry may succeed.

@@ -64,18 +64,39 @@ Result<ErrorCode> ask_consumer(Client& client, wire::String name, DescribedGroup
 
 }  // namespace
 
+Json members_json(const DescribedGroup& group) {
+  Json members = Json::array();
+  for (const DescribedMember& member : group.members) {
+    Json topics = Json::object();
+    for (const auto& [topic, partitions] : member.assignment) {
+      Json numbers = Json::array();
+      for (const std::int32_t partition : partitions) numbers.push(partition);
+      topics.set(topic, std::move(numbers));
+    }
+    Json json = Json::object();
+    json.set("member", member.id);
+    json.set("instance", member.instance ? Json(*member.instance) : Json());
+    json.set("client_id", member.client_id).set("host", member.host);
+    members.push(json.set("assignment", std::move(topics)));
+  }
+  return members;
+}
+
+Result<ErrorCode> describe_at_coordinator(Client& client, std::string_view name, DescribedGroup& group) {
+  group = {};
+  group.coordinator = client.address();
+  if (client.offers(wire::ApiKey::consumer_group_describe)) {
+    auto consumer = ask_consumer(client, name, group);
+    if (!consumer || *consumer != ErrorCode::group_id_not_found) return consumer;
+    group.members.clear();
+  }
+  return ask_classic(client, name, group);
+}
+
 Result<DescribedGroup> describe_group(Session& session, std::string_view name) {
   DescribedGroup group;
-  const auto code = ask_coordinator(session, name, [&](Client& client) -> Result<ErrorCode> {
-    group = {};
-    group.coordinator = client.address();
-    if (client.offers(wire::ApiKey::consumer_group_describe)) {
-      auto consumer = ask_consumer(client, name, group);
-      if (!consumer || *consumer != ErrorCode::group_id_not_found) return consumer;
-      group.members.clear();
-    }
-    return ask_classic(client, name, group);
-  });
+  const auto code = ask_coordinator(
+      session, name, [&](Client& client) { return describe_at_coordinator(client, name, group); });
   if (Status status = group_status(fmt::format("consumer group {}", name), code); !status)
     return std::unexpected(status.error());
   return group;

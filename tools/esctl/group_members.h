@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "esc/client/assignment.h"
+#include "json.h"
 #include "session.h"
 
 namespace esc::esctl {
@@ -32,5 +33,9 @@ struct DescribedGroup {
 };
 
 [[nodiscard]] Result<DescribedGroup> describe_group(Session& session, std::string_view group);
+// Makes one attempt on a connection to the coordinator, and returns the error code of the response.
+[[nodiscard]] Result<wire::ErrorCode> describe_at_coordinator(Client& client, std::string_view name,
+                                                              DescribedGroup& group);
+[[nodiscard]] Json members_json(const DescribedGroup& group);
 
 }  // namespace esc::esctl

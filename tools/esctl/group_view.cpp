@@ -151,27 +151,13 @@ Result<std::vector<PartitionLag>> all_partitions(Session& session, const Describ
 Json group_description_json(const std::string& group, const DescribedGroup& found,
                             const wire::GroupLagResponse& lag) {
   const LagTotals totals = total_of(lag.partitions);
-  Json members = Json::array();
-  for (const DescribedMember& member : found.members) {
-    Json topics = Json::object();
-    for (const auto& [topic, partitions] : member.assignment) {
-      Json numbers = Json::array();
-      for (const std::int32_t partition : partitions) numbers.push(partition);
-      topics.set(topic, std::move(numbers));
-    }
-    Json json = Json::object();
-    json.set("member", member.id);
-    json.set("instance", member.instance ? Json(*member.instance) : Json());
-    json.set("client_id", member.client_id).set("host", member.host);
-    members.push(json.set("assignment", std::move(topics)));
-  }
   Json json = Json::object();
   json.set("group", group).set("state", found.state).set("generation", lag.generation_id);
   json.set("protocol_type", found.protocol_type).set("protocol", found.protocol);
   json.set("coordinator", found.coordinator)
       .set("lag_events", totals.records)
       .set("lag_ms", totals.milliseconds);
-  json.set("members", std::move(members));
+  json.set("members", members_json(found));
   return json;
 }
 

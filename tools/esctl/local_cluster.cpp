@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <signal.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -182,6 +183,15 @@ std::string LocalCluster::kafka_address(std::uint32_t node) const {
 std::vector<std::string> LocalCluster::kafka_addresses() const {
   std::vector<std::string> addresses;
   for (std::uint32_t node = 1; node <= nodes(); ++node) addresses.push_back(kafka_address(node));
+  return addresses;
+}
+
+std::vector<std::string> LocalCluster::admin_addresses() const {
+  std::vector<std::string> addresses;
+  for (std::uint32_t node = 1; node <= nodes(); ++node) {
+    const std::string socket = fs::absolute(data_path(node)) / "admin.sock";
+    addresses.push_back(::access(socket.c_str(), R_OK | W_OK) == 0 ? socket : kafka_address(node));
+  }
   return addresses;
 }
 

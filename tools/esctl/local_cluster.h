@@ -49,6 +49,9 @@ class LocalCluster {
   [[nodiscard]] std::optional<std::string> console_url(std::uint32_t node) const;
   [[nodiscard]] std::string kafka_address(std::uint32_t node) const;
   [[nodiscard]] std::vector<std::string> kafka_addresses() const;
+  // Returns each node's admin socket, which works with any security settings. For a node without an
+  // accessible socket, returns its Kafka address.
+  [[nodiscard]] std::vector<std::string> admin_addresses() const;
   [[nodiscard]] std::string log_path(std::uint32_t node) const { return node_path(node, "escd.log"); }
   [[nodiscard]] std::string data_path(std::uint32_t node) const { return node_path(node, "data"); }
 

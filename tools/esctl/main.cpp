@@ -54,6 +54,7 @@ EXAMPLES
   esctl quota set --user alice producer_byte_rate=1MB
   sudo esctl secure
   esctl cluster upgrade
+  esctl debug bundle
   esctl wal dump /var/lib/escd --entries
   esctl dev up && esctl drill failover --rounds 10 && esctl dev down
 
@@ -161,6 +162,7 @@ int run(int argc, char** argv) {
   add_quota(app, options, chosen);
   add_secure(app, options, chosen);
   add_context(app, options, chosen);
+  add_debug(app, options, chosen);
   add_dev(app, options, chosen);
   add_drill(app, options, chosen);
   add_wal(app, options, chosen);

@@ -1,6 +1,7 @@
 #include "mistyped.h"
 
 #include <fmt/format.h>
+#include <strings.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -87,10 +88,15 @@ std::string unknown_option(const CLI::App& command, const std::string& word) {
                      near.empty() ? "see " + path + " --help" : "did you mean " + near + "?");
 }
 
+bool names_output_format(const char* word) {
+  return ::strcasecmp(word, "table") == 0 || ::strcasecmp(word, "json") == 0;
+}
+
 std::string suggest_command(const CLI::App& parent, const std::string& word) {
   for (const auto& [synonym, name] : kReadingSynonyms) {
     if (word == synonym && find_command(parent, std::string(name)) != nullptr) return std::string(name);
   }
+  if (parent.get_parent() == nullptr && (word == "consume" || word == "produce")) return "topic " + word;
   std::vector<std::string_view> candidates;
   for (const CLI::App* command : parent.get_subcommands([](const CLI::App*) { return true; })) {
     if (only_reads(*command))
@@ -136,6 +142,9 @@ std::string explain_mistyped(const CLI::App& root, std::span<char* const> argume
       const std::string name = word.substr(0, word.find('='));
       const CLI::Option* const option = find_option(command, name);
       if (option == nullptr && word.starts_with("--")) return unknown_option(*command, name);
+      if (word == "-o" && command->get_name() == "consume" && i + 1 < arguments.size() &&
+          !names_output_format(arguments[i + 1]))
+        return "-o selects the output format, table or json. To start at an offset or a time, use --from";
       // Its value may look like a command.
       if (option != nullptr && option->get_items_expected_max() > 0 && name.size() == word.size()) ++i;
       continue;

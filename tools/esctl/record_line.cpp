@@ -3,7 +3,9 @@
 #include <memory>
 
 #include "command_line.h"
+#include "esc/base/moment.h"
 #include "esc/base/point.h"
+#include "esc/base/quantity.h"
 #include "places.h"
 #include "record_format.h"
 
@@ -36,7 +38,17 @@ EXAMPLES
   echo '{"key": "7", "value": null, "headers": {"by": "ann"}}' | esctl topic produce orders --format json
   esctl topic consume orders --format json | esctl topic produce orders-copy --format json)";
 
-std::string check_record_format(const std::string& text) {
+// Translates the positions of kcat and rpk, and returns the error of an invalid position.
+std::string convert_position(std::string& text) {
+  if (text == "beginning" || text == "oldest") text = "start";
+  if (text == "newest") text = "end";
+  if (text.starts_with('-') && parse_length(text.substr(1)))
+    text.replace(0, 1, parse_integer(text) ? "last:" : "");
+  return check_place(text);
+}
+
+std::string convert_record_format(std::string& text) {
+  if (text == "text") text = TopicConsumeOptions().format;
   const auto format = RecordFormat::parse(text, false);
   return format ? "" : format.error().message;
 }
@@ -44,24 +56,28 @@ std::string check_record_format(const std::string& text) {
 void add_topic_consume(CLI::App& parent, const Options& options, Command& chosen) {
   auto* app = parent.add_subcommand("consume", "Print the records of topics.");
   auto wanted = std::make_shared<TopicConsumeOptions>();
-  app->add_option("NAME", wanted->topics, "Topics to read")->required()->check(check_not_empty);
+  app->add_option("NAME,--topic", wanted->topics, "Topics to read")
+      ->required()
+      ->option_text("TEXT ...")
+      ->check(check_not_empty);
   app->add_option("--from,--offset", wanted->from,
                   "start (default), end, an offset, a time (2026-03-01T14:30), an age (2h), or last:COUNT in "
                   "each partition")
       ->type_name("POSITION")
-      ->check(check_place);
+      ->transform(CLI::Validator(&convert_position, ""));
   app->add_flag("--from-beginning")->group("")->excludes("--from");  // Kafka's name for the default
   app->add_option("--until", wanted->until, "Stop before this position (default: end)")
       ->type_name("POSITION")
-      ->check(check_place);
+      ->transform(CLI::Validator(&convert_position, ""));
   app->add_flag("-F,--follow", wanted->follow, "Wait for new records; implied by --from end")
       ->excludes("--until");
-  app->add_option("-n,--count,--num,--max-messages", wanted->count, "Stop after this number of records")
+  app->add_flag("-e")->group("")->excludes("--follow");  // kcat's name for the default
+  app->add_option("-n,-c,--count,--num,--max-messages", wanted->count, "Stop after this number of records")
       ->transform(decimal_from(1));
   take_partitions(*app, wanted->partitions);
   app->add_option("-f,--format", wanted->format,
                   "json for one object per line, or a format string (default: '%v\\n')")
-      ->check(check_record_format);
+      ->transform(CLI::Validator(&convert_record_format, ""));
   app->add_option("-g,--group", wanted->group, "Join this consumer group and commit offsets")
       ->check(check_not_empty)
       ->excludes("--partition");
@@ -77,7 +93,8 @@ void add_topic_consume(CLI::App& parent, const Options& options, Command& chosen
   app->callback([&options, &chosen, wanted, app] {
     if (options.output == Output::json && app->count("--format") > 0 && wanted->format != "json")
       throw CLI::ExcludesError("--output json", "a format string");
-    if (Point::parse(wanted->from, 0)->kind == Point::Kind::end && app->count("--until") == 0)
+    if (Point::parse(wanted->from, 0)->kind == Point::Kind::end &&
+        app->count("--until") + app->count("-e") == 0)
       wanted->follow = true;
     if (wanted->group) wanted->group = typed(*wanted->group);
     chosen = [&options, wanted] { return plain(topic_consume(options, *wanted)); };
@@ -89,7 +106,7 @@ void take_record(CLI::App& app, TopicProduceOptions& wanted) {
   static const std::vector<std::string> kCodecs = {"none", "gzip", "snappy", "lz4",
                                                    "zstd"};  // as in wire::Codec
   RecordOptions& record = wanted.record;
-  app.add_option("NAME", wanted.topic, "Topic name")->required();
+  app.add_option("NAME,--topic", wanted.topic, "Topic name")->required();
   app.add_option("-k,--key", record.key, "Record key");
   // CLI11 would convert an empty argument to an unset std::optional.
   app.add_option_function<std::string>(
@@ -140,6 +157,10 @@ void add_topic_produce(CLI::App& parent, const Options& options, Command& chosen
     for (const char* about_text : {"--key-separator", "--empty-as-null", "--base64"}) {
       if (wanted->record.json && app->count(about_text) > 0)
         throw CLI::ExcludesError("--format json", about_text);
+    }
+    // rpk writes a header as NAME:VALUE. In `topic send`, that has always been a name with a null value.
+    for (std::string& header : wanted->record.headers) {
+      if (!header.contains('=') && header.contains(':')) header[header.find(':')] = '=';
     }
     wanted->record.key_separator = expand_escapes(wanted->record.key_separator);
     if (wanted->delimiter) wanted->delimiter = expand_escapes(*wanted->delimiter);

@@ -58,7 +58,9 @@ Status RecordProducer::start() {
     const auto node = session_.any();
     if (!node) return std::unexpected(node.error());
     const auto reply = (*node)->call<wire::InitProducerIdResponse>(wire::InitProducerIdRequest{});
-    if (!reply) return std::unexpected(reply.error());
+    // Errc::timeout would tell scripts that a record may have been stored.
+    if (!reply)
+      return fail(is_transient(reply.error()) ? Errc::not_leader : reply.error().code, reply.error().message);
     const ErrorCode code = reply->message.error_code;
     if (code != ErrorCode::none)
       return std::unexpected(server_error("cannot get a producer id", code,

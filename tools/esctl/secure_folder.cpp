@@ -65,8 +65,9 @@ Status make_parent(const std::string& folder, const std::string& name) {
   return slash == std::string::npos ? Status{} : make_directory(folder + "/" + name.substr(0, slash));
 }
 
-// Refused where the file exists.
-Status write_new(const std::string& path, std::string_view text) {
+}  // namespace
+
+Status write_private_file(const std::string& path, std::string_view text) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, kFileMode);
   if (file < 0 && errno == EEXIST)
     return fail(Errc::already_exists, shown(path) + " already exists and was not overwritten");
@@ -83,8 +84,6 @@ Status write_new(const std::string& path, std::string_view text) {
   if (!done) ::unlink(path.c_str());
   return status;
 }
-
-}  // namespace
 
 Result<std::string> read_whole_file(const std::string& path) {
   errno = 0;
@@ -109,7 +108,7 @@ Result<std::string> SecureFolder::read(const std::string& name) const {
 
 Status SecureFolder::add(const std::string& name, std::string_view text) const {
   if (Status status = make_parent(path_, name); !status) return status;
-  return write_new(path_ + "/" + name, text);
+  return write_private_file(path_ + "/" + name, text);
 }
 
 Status SecureFolder::replace(const std::string& name, std::string_view text) const {
@@ -117,7 +116,7 @@ Status SecureFolder::replace(const std::string& name, std::string_view text) con
   const std::string path = path_ + "/" + name;
   const std::string fresh = path + ".new";
   ::unlink(fresh.c_str());  // left by a run that was killed
-  if (Status status = write_new(fresh, text); !status) return status;
+  if (Status status = write_private_file(fresh, text); !status) return status;
   if (::rename(fresh.c_str(), path.c_str()) != 0) return cannot("write", path);
   return {};
 }

@@ -32,15 +32,17 @@ class Session {
   [[nodiscard]] Deadline request_deadline() const;
 
   // Calls `attempt`, which returns a Result, until it succeeds, fails permanently or reaches the deadline.
+  // In the last case, the first failure determines the error code, so retries do not change an exit code.
   template <class Attempt>
   [[nodiscard]] auto retry(const Attempt& attempt) {
     auto result = attempt();
+    const Errc first = result ? Errc::ok : result.error().code;
     for (int failures = 1; !result && is_transient(result.error()) && back_off(failures); ++failures) {
       auto next = attempt();
       // The previous error says more than that of an attempt which the deadline has cut short.
       if (next || !is_transient(next.error()) || Deadline::clock::now() < deadline_) result = std::move(next);
     }
-    if (!result && result.error().code == Errc::not_leader) result.error().code = Errc::timeout;
+    if (!result && is_transient(result.error())) result.error().code = first;
     return result;
   }
 

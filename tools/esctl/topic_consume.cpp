@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "commands.h"
+#include "esc/base/quantity.h"
 #include "group_membership.h"
 #include "interruption.h"
 #include "places.h"
@@ -95,6 +96,12 @@ class TopicConsumer final : RecordSink {
     auto firsts = find_places(session_, partitions_, wanted_.from, wanted_.isolation);
     if (!firsts) return std::unexpected(firsts.error());
     firsts_ = std::move(*firsts);
+    const std::int64_t offset = parse_integer(wanted_.from).value_or(0);
+    if (std::ranges::all_of(firsts_, [offset](const auto& first) { return first.second < offset; }))
+      fmt::print(stderr,
+                 "esctl: no partition has reached offset {0}, so reading starts at the end. For a timestamp, "
+                 "use --from ms:{0}\n",
+                 offset);
     if (wanted_.follow) return {};
     auto ends = find_places(session_, partitions_, wanted_.until);
     if (!ends) return std::unexpected(ends.error());

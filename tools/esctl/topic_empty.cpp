@@ -31,7 +31,7 @@ Status delete_records(Session& session, TopicMaps& leaders, const TopicPartition
       leaders = std::move(*found);
     }
     const auto address = leader_address(leaders, partition);
-    if (!address) return std::unexpected(address.error());
+    if (!address) return fail(Errc::not_leader, address.error().message);
     const auto leader = session.node(*address);
     if (!leader) return std::unexpected(leader.error());
     const auto reply = (*leader)->call<wire::DeleteRecordsResponse>(request);

@@ -4,13 +4,11 @@
 
 #include <algorithm>
 #include <map>
-#include <thread>
 #include <tuple>
 
 #include "commands.h"
 #include "esc/base/moment.h"
 #include "esc/base/wall_clock.h"
-#include "esc/client/remedy.h"
 #include "esc/client/transactions.h"
 #include "esc/wire/api/describe_producers.h"
 #include "esc/wire/api/init_producer_id.h"
@@ -28,13 +26,13 @@ namespace {
 using client::Transaction;
 using wire::ErrorCode;
 
-constexpr auto kOneNodeTimeout = std::chrono::seconds(1);   // one that hangs does not use up the others' time
-constexpr auto kLoadPause = std::chrono::milliseconds(20);  // of one that has just been elected
+constexpr auto kOneNodeTimeout = std::chrono::seconds(1);  // one that hangs does not use up the others' time
 
 struct Coordinated {
   Transaction transaction{};
   std::int32_t coordinator = -1;
 };
+using TransactionsById = std::map<std::string, Coordinated>;
 
 // By topic and partition. -1: the transaction has no events there; missing: nobody has told.
 using FirstOffsets = std::map<std::pair<std::string, std::int32_t>, std::int64_t>;
@@ -59,7 +57,7 @@ Error transaction_error(std::string what, ErrorCode code) {
 
 // Those that have expired since they were listed are left out.
 Status add_described(Client& client, wire::Array<wire::String> ids, std::int32_t node,
-                     std::vector<Coordinated>& all) {
+                     TransactionsById& all) {
   while (!ids.empty()) {
     const wire::DescribeTransactionsRequest request{.transactional_ids = client::ids_for_one_request(ids)};
     ids = ids.subspan(request.transactional_ids.size());
@@ -70,26 +68,18 @@ Status add_described(Client& client, wire::Array<wire::String> ids, std::int32_t
       if (one.error_code != ErrorCode::none)
         return std::unexpected(
             server_error(fmt::format("transactional id {}", one.transactional_id), one.error_code, ""));
-      all.push_back({Transaction::of(one), node});
+      all[std::string(one.transactional_id)] = {Transaction::of(one), node};
     }
   }
   return {};
 }
 
-// Every node tells of the ids that it coordinates. Only open transactions have more to say than the list.
-Status add_of_node(const wire::MetadataResponse::Broker& broker, const TransactionListOptions& wanted,
-                   Deadline deadline, std::vector<Coordinated>& all) {
-  auto client = connect_to(client::address_text(broker.host, broker.port), for_one_node(deadline));
-  if (!client) return std::unexpected(client.error());
-  client->set_deadline(deadline);
+// Adds the ids that one node coordinates. Only open transactions have more details than the list.
+Status add_of_node(Client& client, std::int32_t node, const TransactionListOptions& wanted,
+                   TransactionsById& all) {
   wire::ListTransactionsRequest request{.duration_filter = wanted.longer_than_ms};
   if (wanted.open) request.state_filters = client::kOpenStates;
-  auto reply = client->call<wire::ListTransactionsResponse>(request);
-  while (reply && client::passes(reply->message.error_code) &&
-         std::chrono::steady_clock::now() + kLoadPause < deadline) {
-    std::this_thread::sleep_for(kLoadPause);
-    reply = client->call<wire::ListTransactionsResponse>(request);
-  }
+  const auto reply = client.call<wire::ListTransactionsResponse>(request);
   if (!reply) return std::unexpected(reply.error());
   std::vector<wire::String> open;
   for (const auto& one : reply->message.transaction_states) {
@@ -100,12 +90,11 @@ Status add_of_node(const wire::MetadataResponse::Broker& broker, const Transacti
     const Transaction idle{.id = std::string(one.transactional_id),
                            .state = std::string(one.transaction_state),
                            .producer_id = one.producer_id};
-    all.push_back({idle, broker.node_id});
+    all[idle.id] = {idle, node};
   }
-  if (const Status described = add_described(*client, open, broker.node_id, all); !described)
-    return described;
+  if (const Status described = add_described(client, open, node, all); !described) return described;
   if (reply->message.error_code == ErrorCode::none) return {};
-  return std::unexpected(server_error(client->address(), reply->message.error_code, ""));
+  return std::unexpected(server_error(client.address(), reply->message.error_code, ""));
 }
 
 std::vector<std::string> topics_of(const Transaction& transaction) {
@@ -256,17 +245,15 @@ Status transaction_list(const Options& options, const TransactionListOptions& wa
     if (const auto topic = find_leaders(options.addresses(), wanted.topic, options.deadline()); !topic)
       return std::unexpected(topic.error());
   }
-  const auto metadata = coordinating_nodes(options.addresses(), "transactions", options.deadline());
-  if (!metadata) return std::unexpected(metadata.error());
+  TransactionsById listed;
+  bool reached = false;
+  Status status = list_at_coordinators(options, "transactions", [&](Client& client, std::int32_t node) {
+    reached = true;
+    return add_of_node(client, node, wanted, listed);
+  });
+  if (!reached) return status;
   std::vector<Coordinated> all;
-  Status status;
-  for (const auto& broker : metadata->message.brokers) {
-    if (const Status added = add_of_node(broker, wanted, options.deadline(), all); !added) {
-      add_failure(status, {added.error().code,
-                           fmt::format("cannot list the transactions that node {} coordinates: {}",
-                                       broker.node_id, added.error().message)});
-    }
-  }
+  for (auto& [id, one] : listed) all.push_back(std::move(one));
   std::erase_if(all, [&](const Coordinated& one) {
     return (wanted.open && !one.transaction.is_open()) ||
            (!wanted.topic.empty() && !one.transaction.partitions.contains(wanted.topic));

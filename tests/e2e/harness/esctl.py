@@ -10,8 +10,8 @@ FAILURE, USAGE, NOT_FOUND = 1, 2, 3
 
 
 class Esctl:
-    def __init__(self, context: Context, *options: str) -> None:
-        self.context, self.command = context, [str(context.esctl), "--timeout", "90", *options]
+    def __init__(self, context: Context, *options: str, timeout: int = 90) -> None:
+        self.context, self.command = context, [str(context.esctl), "--timeout", str(timeout), *options]
 
     def run(self, *words: str, stdin: bytes = b"", code: int = 0) -> subprocess.CompletedProcess[bytes]:
         done = subprocess.run([*self.command, *words], input=stdin, capture_output=True, check=False)

@@ -40,8 +40,12 @@ def positions_and_counts_select_records(context: Context) -> None:
     lines = "\n".join(json.dumps({"value": number, "timestamp": number * 60_000, "partition": 1}) for number in range(10))
     check_equal(esctl.json(*PRODUCE, "-f", "json", stdin=lines.encode()), {"topic": "t", "records": 10}, "the summary")
     for options, wanted in (("", "0123456789"), ("--from 7", "789"), ("--from last:2", "89"), ("--from 99", ""), ("-p 0", ""), ("--from 1h", ""),
-                            ("--from 1970-01-01T00:04Z --until 6", "45"), ("--from 2 --count 3 --follow", "234"), ("--until ms:120000", "01")):
+                            ("--from 1970-01-01T00:04Z --until 6", "45"), ("--from 2 --count 3 --follow", "234"), ("--until ms:120000", "01"),
+                            ("--offset -3 -c 2 -e", "78"), ("--from beginning --until -8", "01"), ("--from -1h", ""),
+                            ("--from 1970-01-01T02:07:00.001+02:00", "89")):
         check_equal(esctl(*CONSUME, "-f", "%v", *options.split()), wanted, options)
+    check_equal(esctl("topic", "consume", "--topic", "t", "--from-beginning", "--max-messages", "1", "-f", "text"), "0\n", "Kafka's options")
+    check(b"ms:540000" in esctl.run(*CONSUME, "--from", "540000").stderr, "no warning for an offset after the end")
     esctl.fails(NOT_FOUND, "2 partitions", *CONSUME, "-p", "2")
     for command in ("consume", "produce"):
         esctl.fails(NOT_FOUND, "esctl topic list", "topic", command, "missing")
@@ -77,8 +81,8 @@ def codecs_and_partitions_agree_with_kcat(context: Context) -> None:
     kcat = ["kcat", "-b", server.bootstrap, "-t", "t", "-m", "60"]
     lines = b"".join(b"key-%d:%s\n" % (number * 37, b"v" * 200) for number in range(20))
     for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
-        esctl(*PRODUCE, "-K:", "-z", codec, "-H", "a=b=c", stdin=lines)
-        subprocess.run([*kcat, "-P", "-K:", "-z", codec, "-H", "a=b=c", "-X", "partitioner=murmur2_random"], input=lines, check=True)
+        esctl(*PRODUCE, "-K:", "-z", codec, "-H", "a=b=c", "-H", "d:e:f", stdin=lines)
+        subprocess.run([*kcat, "-P", "-K:", "-z", codec, "-H", "a=b=c", "-H", "d=e:f", "-X", "partitioner=murmur2_random"], input=lines, check=True)
     layout = r"%p %k %s %h\n"
     ours = sorted(esctl(*CONSUME, "-f", layout).splitlines())
     check_equal(ours, sorted(subprocess.check_output([*kcat, "-Ceq", "-f", layout], text=True).splitlines()), "the records that kcat reads")
@@ -232,3 +236,13 @@ def acls_apply_to_both_commands(context: Context) -> None:
     anonymous.fails(FAILURE, "TOPIC_AUTHORIZATION_FAILED", *CONSUME, "--follow")
     anonymous.fails(FAILURE, "AUTHORIZATION_FAILED", *PRODUCE, stdin=b"x\n")
     check_equal([user.json("group", "list")[0]["lag_events"] for user in (ann, anonymous)], [0, None], "the lag needs Describe")
+
+
+@test()
+def consume_crosses_the_gaps_of_a_compacted_topic(context: Context) -> None:
+    server = context.start("--set", "tuning.retention_check_interval_ms=200", "--set", "tuning.checkpoint.interval_ms=200")
+    esctl = Esctl(context, "-b", server.bootstrap)
+    esctl("topic", "create", "t", "-c", "cleanup.policy=compact", "-c", "segment.bytes=16384", "-c", "min.cleanable.dirty.ratio=0.01")
+    esctl(*PRODUCE, "-K:", "-z", "lz4", stdin=b"old:0\nkept:1\nold:2\nold:3\n")
+    eventually(lambda: esctl(*PRODUCE, "-k", "old", stdin=b"x" * 9000) and esctl(*CONSUME, "--until", "4") == "1\n", 90, 0.3, "compaction")
+    check_equal((esctl(*CONSUME, "--from", "2", "--until", "4"), esctl(*CONSUME, "--from", "2", "-n", "1", "-f", "%V")), ("", "9000"), "a gap")

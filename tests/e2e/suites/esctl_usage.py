@@ -1,13 +1,16 @@
 """The contexts, patterns, offset resets, aliases and suggestions of esctl."""
 
+import json
 import os
 import re
 import subprocess
 from pathlib import Path
 
 from harness.cases import Context, check, check_equal, test
+from harness.cluster import Cluster
 from harness.esctl import FAILURE, NOT_FOUND, USAGE, Esctl, numbered
 from harness.programs import ROOT
+from harness.transactions import Transactor
 
 
 def with_topics(context: Context, *names: str) -> Esctl:
@@ -23,7 +26,7 @@ def contexts_have_a_fixed_precedence_and_store_no_secrets(context: Context) -> N
     esctl, directory = Esctl(context), Path(os.environ["ESC_CONFIG_DIR"])
     secret, servers = context.dir / "secret é.properties", context.dir / "servers.properties"
     secret.write_text("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=ann\nsasl.password=hunter2\n")
-    servers.write_text("bootstrap.servers=file:1\n")
+    servers.write_text("bootstrap.servers=file\n")
     os.umask(0)
     os.chdir(context.dir)
     esctl("context", "create", "prod", "-b", "prod:1", "--command-config", secret.name)
@@ -39,7 +42,9 @@ def contexts_have_a_fixed_precedence_and_store_no_secrets(context: Context) -> N
         ({"ESC_CONTEXT": "test"}, [], "test:1", None),
         ({"ESC_BOOTSTRAP": "env:1", "ESC_COMMAND_CONFIG": str(secret)}, ["--context", "test"], "test:1", None),
         ({}, ["--context", "prod", "-b", "flag:1"], "flag:1", secret.resolve()),
-        ({}, ["--command-config", str(servers)], "file:1", servers),
+        ({}, ["--command-config", str(servers)], "file:9092", servers),
+        ({}, ["--command-config", str(servers), "-b", "flag:1"], "flag:1", servers),
+        ({"ESC_BOOTSTRAP": "env:1"}, ["--command-config", str(servers)], "env:1", servers),
         ({}, ["--command-config", ""], "prod:1", None),
     ]
     for variables, options, bootstrap, file in cases:  # `context show` connects to nothing
@@ -65,6 +70,7 @@ def the_current_context_directs_only_commands_for_a_cluster(context: Context) ->
     esctl.fails(FAILURE, "is damaged", "topic", "list")
     esctl("dev", "down", "--dir", str(context.dir / "dev"))
     esctl("user", "list", "--socket", str(server.own_socket))
+    esctl("user", "list", "--socket", str(server.own_socket), "--command-config", "/dev/stdin", stdin=b"bootstrap.servers=HOST:PORT\n")
     esctl("topic", "list", "-b", server.bootstrap)
     os.environ.update(ESC_BOOTSTRAP=server.bootstrap, ESC_CONTEXT="own")
     esctl.fails(USAGE, "both set", "topic", "list")
@@ -149,5 +155,18 @@ def a_suggestion_never_turns_a_read_into_a_change(context: Context) -> None:
 
     visit()
     for words, message in (("topic read", "mean consume?"), ("topic craete", "mean create?"), ("group reset g --exclude", "--help"),
-                           ("topic consume t --grep", "--help"), ("group reset g --exceute", "mean --execute?")):
+                           ("topic consume t --grep", "--help"), ("group reset g --exceute", "mean --execute?"),
+                           ("produce t", "mean topic produce?"), ("topic consume t -o -5", "--from")):
         esctl.fails(USAGE, message, *words.split())
+
+
+@test(timeout=240)
+def lists_wait_for_the_successor_of_a_dead_coordinator(context: Context) -> None:
+    cluster = Cluster(context, groups=1).start()
+    cluster.create_topic("t", 1)
+    esctl = Esctl(context, "-b", cluster.bootstrap)
+    Transactor(cluster, "writer").init()
+    esctl("group", "reset", "g", "--topic", "t", "--to", "0", "--create", "--execute")
+    cluster[cluster.leaders("t")[0]].kill()
+    for process in [esctl.start("-o", "json", kind, "list") for kind in ("transaction", "group")]:
+        check_equal((len(json.load(process.stdout)), process.wait()), (1, 0), f"the number of rows and the exit code of {process.args}")

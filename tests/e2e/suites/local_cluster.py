@@ -275,3 +275,22 @@ def the_tools_find_leaders_and_controller_by_themselves(context):
     check("__esctl_canary" not in out, "the canary is in everybody's way")
     code, out, _ = dev.run("-b", f"127.0.0.1:{dev.port}", "topic", "list", "--internal")
     check("__esctl_canary" in out, out)
+
+
+@test()
+def dev_commands_work_if_clients_must_authenticate(context):
+    dev = Dev(context, parent=context.dir / ("long" * 30))  # longer than the address of a Unix socket
+    dev.up("--set", "kafka.login=true")
+    eventually(lambda: dev.run("dev", "status", "--dir", dev.directory)[0] == OK, what="the cluster is healthy")
+
+    def bundle_has_no_findings():
+        """The other nodes reject esctl, but the manifest must not report them as down."""
+        path, admin = context.dir / "bundle", dev.directory / "node-1/data/admin.sock"
+        path.unlink(missing_ok=True)
+        manifest = json.loads(dev.run("debug", "bundle", path, "--socket", admin, "-o", "json", "-t", "60")[1])
+        return manifest["findings"] is None and [each["node"] for each in manifest["missing"] if each["files"] == ["*"]] == [2, 3]
+
+    eventually(bundle_has_no_findings, what="a bundle through the admin socket")
+    for command, wanted, message in (("dev up", OK, "admin.sock"), ("drill failover", FAILURE, "without TLS and authentication")):
+        code, out, errors = dev.run(*command.split(), "--dir", dev.directory, "--timeout", "60")
+        check_equal((code, message in out + errors), (wanted, True), out + errors)
