@@ -60,7 +60,7 @@ class Console:
         check(commands, "the dialog has no command")
         environment = os.environ | {"PATH": f"{self.cluster.context.esctl.parent}:{os.environ['PATH']}"}
         for command in commands:
-            done = subprocess.run(["sh", "-c", command], env=environment, capture_output=True, text=True, timeout=60)
+            done = subprocess.run(["sh", "-c", command], env=environment, capture_output=True, text=True, timeout=60, check=False)
             check_equal(done.returncode, 0, f"{command}: {done.stderr}")
 
     def submit_and_repeat(self, read: Callable[[], Any], expected: Any, undo: Callable[[], Any]) -> None:

@@ -8,6 +8,7 @@ import { count, duration, MISSING } from '../lib/format'
 import { usePolled } from '../lib/hooks'
 import { query, segment } from '../lib/http'
 import { link, useListView } from '../lib/route'
+import { LongName } from '../ui/LongName'
 import { PageHeader, SectionHeader } from '../ui/Page'
 import { PAGE_SIZE } from '../ui/Pager'
 import { Panel, Stat, Stats } from '../ui/Panel'
@@ -40,14 +41,30 @@ function committedOffset({ topic, partition, committed }: GroupPartition) {
   return committed === null ? 'none' : <a href={link('topics', topic, partition, committed)}>{count(committed)}</a>
 }
 
+function topicLink({ topic }: GroupPartition) {
+  return (
+    <a href={link('topics', topic)}>
+      <LongName name={topic} />
+    </a>
+  )
+}
+
+function assignedMember({ member }: GroupPartition) {
+  return (
+    <small className="assigned-member truncate" title={member ?? undefined}>
+      {member ?? 'Unassigned'}
+    </small>
+  )
+}
+
 const partitionColumns: Column<GroupPartition>[] = [
-  { title: 'Topic', sort: (row) => row.topic, cell: (row) => <a href={link('topics', row.topic)}>{row.topic}</a> },
+  { title: 'Topic', sort: (row) => row.topic, cell: topicLink },
   { title: 'Partition', kind: 'numeric', sort: (row) => row.partition, cell: (row) => row.partition },
   { title: 'Committed offset', kind: 'numeric', cell: committedOffset },
   { title: 'End offset', kind: 'numeric', cell: (row) => count(row.end) },
   { title: 'Lag (records)', kind: 'numeric', sort: (row) => row.lag_events ?? -1, cell: (row) => count(row.lag_events) },
   { title: 'Lag (time)', kind: 'numeric', sort: (row) => row.lag_ms ?? -1, cell: (row) => duration(row.lag_ms || null) },
-  { title: 'Member', kind: 'long', cell: (row) => <small>{row.member ?? 'Unassigned'}</small> },
+  { title: 'Member', kind: 'long', cell: assignedMember },
 ]
 
 const memberColumns: Column<Group['members'][number]>[] = [

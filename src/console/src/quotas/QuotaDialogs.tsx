@@ -4,6 +4,7 @@ import { query, request } from '../lib/http'
 import { Command } from '../ui/Command'
 import { FormDialog } from '../ui/Dialog'
 import { Checkbox, Field } from '../ui/Field'
+import { LongName } from '../ui/LongName'
 import { Disclosure } from '../ui/Panel'
 import { Badge } from '../ui/Status'
 import type { Entity, EntityType, Quota, QuotaKey, QuotaList } from './api'
@@ -20,7 +21,10 @@ export function EntityName({ entity }: { entity: Entity }) {
         <Badge tone="info">{DEFAULT_LABELS[type]}</Badge>
       ) : (
         <>
-          <span className="muted">{TYPE_LABELS[type]}</span> <strong>{name || '""'}</strong>
+          <span className="muted">{TYPE_LABELS[type]}</span>{' '}
+          <strong>
+            <LongName name={name || '""'} />
+          </strong>
         </>
       )}
     </span>
