@@ -39,6 +39,7 @@ export function BusiestTopics({ topics }: { topics: Polled<TopicList> }) {
 
 export function LaggingGroups({ recent }: { recent: Polled<History> }) {
   const rows = recent.value?.groups?.filter(({ series }) => latest(series['lag_events']) !== 0) ?? []
+  rows.sort((a, b) => (latest(b.series['lag_events']) ?? 0) - (latest(a.series['lag_events']) ?? 0)) // the API ranks by a newer measurement
   return (
     <Panel title="Highest lag">
       <Loaded resource={recent}>
