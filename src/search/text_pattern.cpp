@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "decode/formats.h"
 #include "esc/base/text.h"
 #include "esc/json/json_cursor.h"
 #include "esc/json/json_string.h"
@@ -29,9 +30,23 @@ std::string compact_json(std::string_view text) {
   return out;
 }
 
+// A table row displays each run of whitespace as one space, and a search box turns each pasted line break
+// into a space.
+bool occurs_on_one_line(std::string_view text, std::string_view content) {
+  const std::size_t space = text.find(' ');
+  if (space == std::string_view::npos || !content.contains(text.substr(0, space)) ||
+      !content.contains(text.substr(text.rfind(' ') + 1)))
+    return false;
+  if (content.contains('\n')) return collapse_whitespace(content).contains(collapse_whitespace(text));
+  return (content.contains('\t') || content.contains("  ")) && collapse_whitespace(content).contains(text);
+}
+
+// Accepts the console's forms: 0xfffe, with an ellipsis if truncated, and the spaced digits of a hex dump.
 std::string hex_digits_of(std::string_view text) {
+  if (text.ends_with("...")) text.remove_suffix(3);
   const bool prefixed = text.starts_with("0x");
   std::string digits(text.substr(prefixed ? 2 : 0));
+  std::erase(digits, ' ');
   if (!prefixed && digits.size() < kBareHexDigitsMin) return {};
   if (digits.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos) return {};
   for (char& digit : digits) digit |= 0x20;
@@ -68,6 +83,7 @@ bool TextPattern::occurs_in(Payload& payload) const {
 
 bool TextPattern::occurs_in(std::string_view content) const {
   if (content.contains(text_) || (!with_escape_.empty() && content.contains(with_escape_))) return true;
+  if (occurs_on_one_line(text_, content)) return true;
   if (!json::starts_like_json(content)) return false;
   if (occurs_with_other_spacing(content)) return true;
   if (!content.contains('\\')) return false;

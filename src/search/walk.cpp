@@ -363,6 +363,7 @@ std::int64_t Walk::look_at(Cursor& cursor, const Read& read, Part part) {
     if (!records) {
       report_.add_unreadable(std::min(batch->next_offset(), part.to) -
                              std::max(batch->base_offset(), part.from));
+      if (Clock::now() >= until) return std::min(batch->next_offset(), part.to);
       continue;
     }
     wire::RecordIterator iterator(*records, batch->record_count());

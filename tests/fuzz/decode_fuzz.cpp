@@ -21,11 +21,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   const Decoded decoded = decode(bytes, kDecompressed);
   const std::string text = decoded.content.value_or(std::string(bytes));
-  require(text.size() <= 16 * (decoded.gzip ? kDecompressed : size));
+  require(text.size() <= (decoded.gzip ? kDecompressed : 16 * size));
   if (decoded.format != Format::binary) (void)json::Json(text).dump();  // throws on invalid UTF-8
   if (decoded.format == Format::message_pack || decoded.format == Format::cbor ||
       decoded.format == Format::protobuf)
-    require(json::Json::accept(text));
+    require(decoded.partial == Partial::too_large || json::Json::accept(text));
 
   Payload payload(bytes, kDecompressed);
   require(payload.content() == text);  // the shortcuts for plain text agree with the detection

@@ -69,6 +69,11 @@ constexpr FormatSample kFormatSamples[] = {
     {"00 00000007 0a'hello'", "avro", "hello"},
     {"00 00000007 22'seventeen letters'", "avro", "seventeen letters"},
     {"00 0001869f 02 0a'Meier' 02 8001 0e'Zürich'", "avro", "Meier Zürich", "strings_only"},
+    {"00 00000007 14'PAY-000017' 3333333333f34840 06'USD' 08'card'", "avro", "PAY-000017 USD card",
+     "strings_only"},
+    {"00 00000007 06 6666666666662440 48'123e4567-e89b-12d3-a456-426614174000' 3d0ad7a370fd3340", "avro",
+     "123e4567-e89b-12d3-a456-426614174000", "strings_only"},
+    {"00 00000007 06 0a'Meier' 22'seventeen letters' 54", "avro", "Meier seventeen letters", "strings_only"},
     {"000000000000002a", "number64", "42"},
     {"0000019b4c0a2000", "number64", "1766507290624"},
     {"3ff8000000000000", "number64", "1.5"},
@@ -116,6 +121,15 @@ TEST(Decode, text_search_ignores_json_escapes_and_spacing) {
   EXPECT_TRUE(text_finds("\\x1b[31mred", "\x1b[31mred"));
 }
 
+TEST(Decode, text_search_finds_text_that_was_copied_to_one_line) {
+  EXPECT_TRUE(text_finds("failed at main", "failed\r\n\tat main"));
+  EXPECT_TRUE(text_finds("failed \tat main", "failed\r\n\tat main"));
+  EXPECT_TRUE(text_finds("INFO ready", "INFO  ready"));
+  EXPECT_FALSE(text_finds("INFO  ready", "INFO ready"));
+  for (const char* const text : {"ff fd  fc fb", "0xfffd..."})
+    EXPECT_TRUE(text_finds(text, sample_bytes("fffdfcfbfa"))) << text;
+}
+
 TEST(Decode, an_integer_key_is_found_even_if_it_resembles_another_format) {
   EXPECT_TRUE(RecordFilter{.key = "134287361"}.takes({.key = "\x08\x01\x10\x01"}));
   EXPECT_TRUE(filter_finds("@key > 41 and @key < 43", {.key = sample_bytes("0000002a")}));
@@ -140,6 +154,7 @@ TEST(Decode, decompression_is_limited_and_the_start_remains_searchable) {
   EXPECT_EQ(live["truncated"], true);
   EXPECT_EQ(decode(gzipped("äöü"), 5).content, "äö");
   EXPECT_EQ(decode(gzipped("äöü"), 6).partial, Partial::no);
+  EXPECT_EQ(decode(gzipped(sample_bytes("93 c2 c2 c2")), 6).content, "[false");
   EXPECT_EQ(decode(gzipped("one ") + gzipped("two")).content, "one two");
   EXPECT_EQ(decode(gzipped("some text").substr(0, 16)).partial, Partial::damaged);
 

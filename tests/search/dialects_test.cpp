@@ -68,7 +68,8 @@ TEST(Dialects, sql) {
     total BETWEEN 100 AND 200 AND paid = TRUE   total not between 1 and 99   sizes between 4 and 6
     name LIKE 'M_ll%'   name NOT LIKE '%ier'   name ILIKE 'MÜ%'   name REGEXP 'l{2}'   name ~ '^M.l'
     coupon IS NULL   gift IS NOT NULL   coupon = NULL   paid IS TRUE   coupon in (Y, null)
-    LENGTH(name) = 6   starts_with(status, 'PA')   NOT(total<100)   where coupon is null;)~");
+    LENGTH(name) = 6   starts_with(status, 'PA')   NOT(total<100)   where coupon is null;
+    status in PAID   status IN 'PAID'   status is not OPEN)~");
 }
 
 TEST(Dialects, jq_and_json_path) {
@@ -116,6 +117,41 @@ TEST(Dialects, released_filters_keep_their_meaning) {
     sizes = [5]   "status":"PAID"   {"sku":"A"}   customer contains New   @value.a[0] = 1)~");
 }
 
+TEST(Dialects, null_arrays_backslashes_and_phrases) {
+  const auto cells = cells_of(R"~(
+    a = null               {"a":[1,null]}                 no
+    a != null              {"a":[1,null]}                 yes
+    a.b = null             {"a":[{"b":null},{"b":1}]}     no
+    a.b = null             {"a":[{"b":null},{}]}          yes
+    a = null               {"a":[]}                       no
+    a.b includes null      {"a":[{"b":null},{"b":1}]}     yes
+    a includes null        {"a":["null"]}                 no
+    a < 2                  {"a":[5,1]}                    yes
+    a < b                  {"a":["x"]}                    no
+    a = "C:\\new"          {"a":"C:\\new"}                yes
+    a = "C:\\new"          {"a":"C:\\\\new"}              no
+    a = "C:\new"           {"a":"C:\\new"}                yes
+    a contains "C:\new"    {"a":"C:\\new\\x"}             yes
+    "C:\new"               in C:\new                      yes
+    a = "x\ny"             {"a":"x\ny"}                   yes
+    a = CORP\jo            {"a":"CORP\\jo"}               yes
+    a = CORP\jo            {"a":"CORPjo"}                 no
+    a > 11A                {"a":"12A"}                    yes
+    a = */*                {"a":"*/*"}                    yes
+    a = None               {"a":"None"}                   yes
+    a = None               {}                             no
+    error in payment       payment error in step 2        yes
+    card is not valid      the card is not valid          yes
+    card is not valid      other text                     no)~");
+  ASSERT_EQ(cells.size() % 3, 0U);
+  for (std::size_t i = 0; i < cells.size(); i += 3) {
+    const async_client::RecordView view{.value = cells[i + 1]};
+    DecodedRecord record(view);
+    EXPECT_EQ(Condition::parse(cells[i], kDialectNow).value().holds(record), cells[i + 2] == "yes")
+        << cells[i] << " on " << cells[i + 1];
+  }
+}
+
 TEST(Dialects, unsupported_syntax_is_an_error_with_a_position_and_a_fix) {
   const auto cells = cells_of(R"~(
     SELECT * FROM t WHERE a = 1        1    after WHERE
@@ -128,6 +164,10 @@ TEST(Dialects, unsupported_syntax_is_an_error_with_a_position_and_a_fix) {
     customer->>'city' = 'x'            1    customer.city
     a in A, B                          6    in (A, B)
     a in (New York)                    11   in quotes
+    a not in A                         10   in (A, B)
+    a !== undefined                    1    null
+    a equals to B                      1    use =
+    isEmpty(a)                         1    in quotes
     a in ()                            7    (A, B)
     a = (A or B)                       5    in (A, B)
     a = 1, b = 2                       5    "and"
@@ -190,7 +230,7 @@ TEST(SearchReport, lists_the_fields_that_no_record_has) {
             R"({"missing_fields":[],"partly_decoded":0,"undecoded":0,"hints":[]})");
 }
 
-TEST(SearchReport, explains_valid_filters_that_are_probably_meant_differently) {
+TEST(SearchReport, a_misread_filter_without_matches_is_an_error) {
   const auto cells = cells_of(R"~(
     value.status == "PAID"   @value.status
     key = k-7                @key
@@ -200,14 +240,45 @@ TEST(SearchReport, explains_valid_filters_that_are_probably_meant_differently) {
     status = PA*             like
     status like 'PA*'        %
     status = PAID,NEW        in (A, B)
-    coupon == undefined      null
+    coupon = undefined       null
     total = 1,000            separators
-    total > price            not as a number or a field
-    total > '99'             Remove the quotes
-    status resembles PAID    resembles was searched as text)~");
+    total > gift             two fields
+    total = gift             two fields
+    total = 100..300         between
+    total*2 > 5              field total*2
+    STATUS = 'PAID'          field STATUS
+    select(.paid)            .paid exists
+    total between 100        no known operator
+    total greater than 1     no known operator
+    status in PAID NEW       no known operator
+    total > 1 adn gift = 1   adn is not a keyword
+    PAID -OPEN               "not"
+    staus:PAID               field staus
+    '.status == "PAID"'      outer quotes
+    status = N'PAID'         whole value
+    status != PAID card      value with spaces
+    PAI*                     like
+    {status: "PAID"}         name = VALUE
+    status resembles PAID    no known operator)~");
   for (std::size_t i = 0; i < cells.size(); i += 2) {
-    const std::string hints = report_of(cells[i])["hints"].dump();
-    EXPECT_TRUE(hints.contains(cells[i + 1])) << cells[i] << ": " << hints;
+    const std::string error = report_of(cells[i]).value("filter_error", "");
+    EXPECT_TRUE(error.contains(cells[i + 1])) << cells[i] << ": " << error;
+  }
+}
+
+TEST(SearchReport, an_understood_filter_without_matches_is_not_an_error) {
+  for (const std::string& filter : cells_of(R"~(
+    status = LOST   absent words   "user:43"   status = "PA*"   status = OPEN declined   "status" absent
+    pair = a||b and total = 1   total > '99'   name > Z   status in LOST   @offset > 5)~"))
+    EXPECT_EQ(report_of(filter).value("filter_error", ""), "") << filter;
+  EXPECT_TRUE(report_of("total > '99'")["hints"].dump().contains("Remove the quotes"));
+}
+
+TEST(SearchReport, a_misread_filter_with_matches_has_a_hint) {
+  for (const char* const filter : {"status != PA*", "paid", "total < gift", "tags is not empty"}) {
+    const json::Json report = report_of(filter);
+    EXPECT_EQ(report["hints"].size(), 1U) << filter;
+    EXPECT_FALSE(report.contains("filter_error")) << filter;
   }
 }
 

@@ -34,6 +34,6 @@ test('zooming drops the time before the first value and keeps later gaps', () =>
 
 test('the consume command matches the view and is safe in a shell', () => {
   equal(esctl('a:1', consumeCommand({ topic: 't', partition: '3' }, '6,140', true)), 'esctl -b a:1 topic consume t --partition 3 --from 6140 --count 1')
-  equal(esctl('', consumeCommand({ topic: '-t', partition: '$(x)' }, '', false)), "esctl topic consume --partition '$(x)' --from last:20 --follow -- -t")
-  equal(consumeCommand({ topic: 't', partition: '' }, '2h ago', false, true).join(' '), 'topic consume t --from 2h --count 50 --isolation-level read_uncommitted')
+  equal(esctl('', consumeCommand({ topic: '-t', partition: '$(x)' }, '', false)), "esctl topic consume --partition '$(x)' --from last:50 --follow -- -t")
+  equal(consumeCommand({ topic: 't', partition: '' }, '2h ago', false, true).join(' '), 'topic consume t --from 2h --isolation-level read_uncommitted')
 })

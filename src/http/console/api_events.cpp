@@ -118,6 +118,7 @@ Task<HandlerResult> api_topic_events(Call& call) {
   json["after"] = search::id_of(after);
   json["older"] = older;
   json["newer"] = between(after, *ends);
+  if (requested->filter.searches()) json.update(walk.report().to_json());
   json["events"] = std::move(events);
   ops::HttpResponse answer = json_response(json);
   answer.held = page;

@@ -12,6 +12,7 @@
 #include "esc/async_client/points.h"
 #include "esc/base/text.h"
 #include "esc/search/records.h"
+#include "esc/search/report.h"
 
 namespace esc::http {
 
@@ -20,6 +21,7 @@ namespace {
 constexpr std::size_t kChunkBytes = 64 * 1024;
 constexpr std::int32_t kSampleBytes = 32 * 1024;
 constexpr Nanos kSilenceMax = 10 * kSecond;
+constexpr std::chrono::milliseconds kFilterAtOnce{50};  // then the stream yields the thread
 constexpr std::int64_t kNewestMax = 50;
 constexpr std::string_view kOver = "end";  // suffix of the id of a stream's last message
 
@@ -62,7 +64,8 @@ class LiveTail {
         positions_(std::move(begins)),
         ends_(std::move(ends)),
         stream_(stream),
-        feed_(call.kafka, positions_, options_of(requested_)) {}
+        feed_(call.kafka, positions_, options_of(requested_)),
+        report_(requested_.filter.where) {}
 
   Task<void> run() {
     Nanos silence = 0;
@@ -72,7 +75,7 @@ class LiveTail {
       if (requested_.until_end && kept_.empty() && feed_.past(ends_))
         co_return co_await finish("that was all");
       const std::vector<async_client::ReadRecord> records = co_await feed_.next(1 * kSecond, kChunkBytes);
-      const std::vector<Message> messages = chosen(records);
+      const std::vector<Message> messages = co_await chosen(records);
       silence = messages.empty() ? silence + 1 * kSecond : 0;
       const bool sent = messages.empty() || co_await stream_.send(messages);
       if (!sent) co_return;
@@ -103,13 +106,26 @@ class LiveTail {
     return options;
   }
 
-  std::vector<Message> chosen(const std::vector<async_client::ReadRecord>& records) {
+  bool matches(const async_client::RecordView& view) {
+    search::DecodedRecord record(view);
+    const bool matched = requested_.filter.takes(record);
+    report_.add(record, matched);
+    return matched;
+  }
+
+  // The time until the next yield spans calls, because Feed::next() does not suspend while it has records.
+  Task<std::vector<Message>> chosen(const std::vector<async_client::ReadRecord>& records) {
     std::vector<Message> messages;
     for (const async_client::ReadRecord& record : records) {
       if (requested_.limit > 0 && sent_ >= requested_.limit) break;
+      if (std::chrono::steady_clock::now() >= yield_at_) {
+        co_await call_.kafka.pause(0);
+        yield_at_ = std::chrono::steady_clock::now() + kFilterAtOnce;
+      }
+      if (stream_.gone()) break;
       positions_[{record.topic, record.partition}] = record.offset + 1;
       const async_client::RecordView event = search::view_of(record);
-      if (!requested_.filter.takes(event)) continue;
+      if (!matches(event)) continue;
       Message message{.id = search::id_of(positions_),
                       .data = json::text_of(search::event_json(event, requested_.look))};
       if (requested_.per_second > 0 && this_second_ >= requested_.per_second) {
@@ -120,14 +136,16 @@ class LiveTail {
       ++sent_;
       ++this_second_;
     }
-    return messages;
+    co_return std::move(messages);
   }
 
   Task<void> finish(std::string why) {
+    Json json = {{"reason", std::move(why)}};
+    if (requested_.filter.searches()) json.update(report_.to_json());
     std::vector<Message> last;
     last.push_back({.event = "end",
                     .id = fmt::format("{},{}", search::id_of(positions_), kOver),
-                    .data = json::text_of({{"reason", std::move(why)}})});
+                    .data = json::text_of(json)});
     (void)co_await stream_.send(last);
   }
 
@@ -174,11 +192,13 @@ class LiveTail {
   const async_client::Offsets ends_;  // the end offsets when the stream began
   Stream& stream_;
   async_client::Feed feed_;
+  search::SearchReport report_;
   std::int64_t sent_ = 0;
   std::int64_t this_second_ = 0;
   std::int64_t passed_over_ = 0;
   std::vector<Kept> kept_;
   std::chrono::steady_clock::time_point second_ends_{};
+  std::chrono::steady_clock::time_point yield_at_{};
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <array>
 #include <bit>
 
+#include "esc/base/text.h"
 #include "esc/json/json_cursor.h"
 #include "esc/json/json_string.h"
 #include "esc/search/decode.h"
@@ -17,7 +18,6 @@ namespace {
 constexpr std::string_view kGzipMagic = "\x1f\x8b\x08";
 constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
 constexpr std::uint64_t kSchemaIdMax = 10'000'000;
-constexpr std::size_t kAvroStringBytesMin = 3;  // shorter printable runs are usually parts of numbers
 
 // Text may contain ESC, because logs often have color codes.
 std::size_t text_prefix(std::string_view bytes) {
@@ -65,24 +65,6 @@ std::optional<Decoded> detect_indexed_protobuf(std::string_view bytes) {
   }
   if (zigzag_count > 0 && FormatReader(in.rest()).take_varint() >> 3 != 1) return std::nullopt;
   return detect_protobuf(in.rest());
-}
-
-// Avro has no field names or types without its schema, so only printable runs can be recognized.
-std::string avro_strings(std::string_view bytes) {
-  std::string text;
-  while (!bytes.empty()) {
-    const std::string_view run = bytes.substr(0, printable_prefix(bytes));
-    bytes.remove_prefix(std::min(run.size() + 1, bytes.size()));
-    const std::size_t begin = run.find_first_not_of(" \t\n\r");
-    const std::size_t end = run.find_last_not_of(" \t\n\r") + 1;
-    if (begin == std::string_view::npos || end - begin < kAvroStringBytesMin) continue;
-    if (!text.empty()) text += ' ';
-    for (const char c : run.substr(begin, end - begin)) {
-      const bool blank = static_cast<unsigned char>(c) <= ' ';
-      if (!blank || text.back() != ' ') text += blank ? ' ' : c;
-    }
-  }
-  return text;
 }
 
 Decoded decode_schema_body(std::string_view body) {
@@ -178,6 +160,10 @@ Decoded decode(std::string_view bytes, std::size_t decompressed_max) {
   Decoded decoded = decode_uncompressed(inner);
   if (!decoded.content) decoded.content = std::move(inner);
   if (partial != Partial::no) decoded.partial = partial;
+  if (decoded.content->size() > decompressed_max) {  // the conversion to JSON expands the data again
+    decoded.content = std::string(cut(*decoded.content, decompressed_max));
+    decoded.partial = Partial::too_large;
+  }
   decoded.gzip = true;
   return decoded;
 }

@@ -82,6 +82,15 @@ std::size_t printable_prefix(std::string_view bytes) {
   return at;
 }
 
+std::string collapse_whitespace(std::string_view text) {
+  std::string line;
+  for (const char c : text) {
+    const bool blank = c == ' ' || c == '\t' || c == '\n' || c == '\r';
+    if (!blank || !line.ends_with(' ')) line += blank ? ' ' : c;
+  }
+  return line;
+}
+
 bool is_plausible_float(double number) {
   return std::abs(number) > 1e-9 && std::abs(number) < 1e15;
 }

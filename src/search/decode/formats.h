@@ -16,6 +16,11 @@ inline constexpr int kFormatDepthMax = 32;
 [[nodiscard]] std::optional<std::string> cbor_json(std::string_view bytes);
 [[nodiscard]] std::optional<std::string> protobuf_json(std::string_view bytes, int depth = 0);
 
+// Returns the strings of an Avro record on one line, separated by spaces.
+[[nodiscard]] std::string avro_strings(std::string_view bytes);
+// Replaces each run of whitespace with one space.
+[[nodiscard]] std::string collapse_whitespace(std::string_view text);
+
 // Reads binary data. After a failure, every read returns zero or no bytes.
 class FormatReader {
  public:

@@ -37,6 +37,11 @@ std::string term_error(std::string_view rest) {
       {R"((?i)^[\w$.@]+\s*[=!<>]+\s*(date|timestamp|interval)\s+')",
        R"(typed constants are not supported: remove \1)"},
       {R"((?i)^[\w$.@]+\s*=+\s*not\s+null\b)", "= cannot precede not: write name != null"},
+      {R"(^[\w$.@?\[\]]+\s*(?:===?|!==)\s*(undefined|None|nil)($|[\s);&|]))",
+       R"(\1 is not supported: write null, or use quotes to compare text)"},
+      {R"((?i)^[\w$.@]+\s+(?:is\s+)?(?:not\s+)?equals?\s+to\s)",
+       "unknown operator: use = or !=, or put text in quotes"},
+      {R"((?i)^[\w$.@]+\s+i?like\s+'[^']*'\s*\|\|\s*')", "strings cannot be concatenated: write one pattern"},
       {R"(^[\w.]+(::(?:int|integer|bigint|numeric|float|text|date))\s*[=!<>])",
        R"(casts are not supported: remove \1)"},
       {R"(^[\w.]+:(\d+)\.\.(\d+)($|[\s)]))", R"(unknown range syntax: write name:[\1 TO \2])"},
@@ -99,19 +104,36 @@ std::string value_error(std::string_view word) {
 
 std::string bound_error(std::string_view word) {
   static const Advice kTable[] = {
-      {R"(^([$€£+.]\d[\d.,]*|-?\d+(\.\d+)?([,_'+*][\d.,_'+*]+|[a-zA-Z€%]{1,3}))$)",
+      {R"(^([$€£+.]\d[\d.,]*|-?\d+(\.\d+)?([,_'+*][\d.,_'+*]+|[€%kKMLnshd]|ms|min|(?i:[kmg]i?b)))$)",
        R"(\0 is not a number: write it as in 1000.5, or use quotes to compare text)"}};
+  return first_advice(kTable, word);
+}
+
+std::string text_hint(std::string_view word) {
+  static const Advice kTable[] = {
+      {"^(key|value|partition|offset)$",
+       R"(\0 was searched as text. For the record's \0, write @\0 = VALUE.)"},
+      {R"(^[-+]["\pL].*)", R"(\0 was searched literally. Instead of + and -, write "and" and "not".)"},
+      {R"(^(.*[*?%].*|/.+/[a-z]?)$)",
+       R"(\0 was searched literally. For a pattern, write @value like "%text%" or @value matches /pattern/.)"},
+      {R"(^(\..*|.*[{}\[\]|&~^,;].*|.*:|.*\.length)$)",
+       R"(\0 is not a condition. Write name = VALUE, or use quotes to search for this text.)"}};
   return first_advice(kTable, word);
 }
 
 std::string value_hint(std::string_view word) {
   static const Advice kTable[] = {
-      {R"(^(None|nil|undefined|missing|empty)$)",
+      {R"((?i)^(none|nil|undefined|defined|missing|present|set|empty|blank)$)",
        R"(\0 was compared as text. Write null for a missing field.)"},
-      {R"(^.*[*%].*$)", R"(\0 was compared literally. For wildcards, use like with %.)"},
+      {R"(^(.*[*?].*|%.*|.*\D%)$)", R"(\0 was compared literally. For wildcards, use like with %.)"},
       {R"(^/.+/[a-z]?$)", R"(\0 was compared literally. For a regular expression, use matches.)"},
       {R"(^([$€£+.]\d[\d.,]*|-?\d[\d.]*([,_'][\d.,_']+|[a-zA-Z€]{1,3}))$)",
        R"(\0 was compared as text. Write numbers without units or separators, as in 1000.5.)"},
+      {R"(^[\d.]+(\.\.|[-+])[1-9][\d.]{2,}$|^\d+\.\.\d+$)",
+       R"(\0 was compared as text. Write one number, or between 1 and 5.)"},
+      {R"(^([a-zA-Z]['"].*['"]|.*\\)$)", R"(\0 was compared literally. Put the whole value in quotes.)"},
+      {R"(^-\pL.*)", R"(\0 was compared literally. To exclude a value, use !=.)"},
+      {R"(^\{.+)", R"(\0 was compared as text. Compare a nested field, as in customer.city = Bern.)"},
       {R"(^(\[.+|.+[,|].+)$)", R"(\0 was compared as one value. For alternatives, write in (A, B).)"},
       {R"((?i)^(now|today|yesterday|current_\w+)\b.*)",
        R"(\0 was compared as text. Only @time accepts relative times, as in @time > 2h.)"},

@@ -1,7 +1,7 @@
 // Recognizes the syntax of other query languages, and says what to write instead. Each function returns an
 // empty string if it has no advice.
 //
-// An error rejects the expression. A hint is about valid syntax, and is reported at the end of a search.
+// An error rejects the expression. A hint is about valid syntax, and SearchReport decides whether it applies.
 #pragma once
 
 #include <string>
@@ -18,6 +18,7 @@ namespace esc::search {
 [[nodiscard]] std::string text_error(std::string_view word);
 [[nodiscard]] std::string value_error(std::string_view word);
 [[nodiscard]] std::string bound_error(std::string_view word);  // for a value after <, <=, > or >=
+[[nodiscard]] std::string text_hint(std::string_view word);
 [[nodiscard]] std::string value_hint(std::string_view word);
 [[nodiscard]] std::string missing_field_hint(std::string_view word);
 // This function always returns a message.

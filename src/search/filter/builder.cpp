@@ -17,6 +17,7 @@ namespace {
 using Attribute = FilterField::Attribute;
 
 constexpr std::size_t kHintsMax = 5;
+constexpr std::size_t kAmbiguitiesMax = 32;
 constexpr int kRegexesMax = 16;
 constexpr int kRegexInstructionsMax = 2'000;  // for all patterns; bounds the matching time per byte
 constexpr std::int64_t kRegexMemoryMax = 512 * 1024;
@@ -59,6 +60,17 @@ bool is_outcome(std::string_view text) {
   return text == word_of(aborted) || text == word_of(undecided) || text == word_of(unknown) || text == "null";
 }
 
+bool is_ordering(Operator op) {
+  return op >= Operator::less && op <= Operator::at_least;
+}
+
+// Reads an unquoted text or value as a field name.
+std::optional<FilterField> as_field(const FilterWord& word) {
+  auto path = json::json_path(word.source);
+  if (!path || path->steps.empty() || number_in(word.source)) return std::nullopt;
+  return FilterField{.path = std::move(path)};
+}
+
 }  // namespace
 
 std::size_t FilterBuilder::add_field(const FilterWord& word) {
@@ -98,7 +110,7 @@ std::optional<std::int64_t> FilterBuilder::quantity(std::size_t field, std::stri
 
 FilterLiteral FilterBuilder::literal(std::size_t field, Operator op, const FilterWord& value) {
   const FilterField& subject = expression_.fields[field];
-  const bool orders = op >= Operator::less && op <= Operator::at_least;
+  const bool orders = is_ordering(op);
   FilterLiteral result{.text = value.text()};
   if (subject.attribute == Attribute::transaction) {
     if (op != Operator::equal || !is_outcome(result.text))
@@ -117,22 +129,65 @@ FilterLiteral FilterBuilder::literal(std::size_t field, Operator op, const Filte
     if (result.number) return result;
     if (const std::string error = orders ? bound_error(value.source) : ""; !error.empty())
       scanner_.fail(error, value.at);
-    std::string advice = value_hint(value.source);
-    if (advice.empty() && orders)
-      advice = fmt::format("{} was compared as text, not as a number or a field.", value.source);
-    hint(std::move(advice));
+    if (orders) hint(fmt::format("{} was compared as text, not as a number or a field.", value.source));
   } else if (orders && number_in(result.text)) {
     hint(fmt::format("{} was compared as text. Remove the quotes to compare numbers.", value.source));
   }
   return result;
 }
 
+std::size_t FilterBuilder::text_term(const FilterWord& word, bool beside_comparison) {
+  const std::size_t node = text(word.text());
+  if (word.quoted) {
+    static const RE2 kComparison(R"(\S (?:[=!<>]=+|[=<>]) \S)");
+    if (RE2::PartialMatch(re2_piece(word.source), kComparison))
+      note({.message = fmt::format("{} was searched as text. For a comparison, remove the outer quotes.",
+                                   word.source),
+            .unless_node = node});
+    const auto other = word.other_text();
+    return other ? either(node, text(*other)) : node;
+  }
+  if (auto named = as_field(word))
+    note({.message = fmt::format("{0} is a field, but no known operator follows it. Write {0} = VALUE or {0} "
+                                 "exists, or use quotes to search for this text.",
+                                 word.source),
+          .if_field = std::move(named)});
+  std::string message = text_hint(word.source);
+  if (message.empty() && beside_comparison)
+    message =
+        fmt::format("{} is not a keyword. Remove it, or use quotes to search for this text.", word.source);
+  note({.message = std::move(message), .unless_node = node});
+  return node;
+}
+
+void FilterBuilder::note_value(std::size_t node, const FilterWord& value) {
+  const FilterField& subject = field(expression_.nodes[node].field);
+  if (value.quoted || !subject.is_payload()) return;
+  // A match of < or > does not show that the user meant text.
+  const auto unless = is_ordering(expression_.nodes[node].op) ? std::nullopt : std::optional(node);
+  note({.message = value_hint(value.source), .if_field = subject, .unless_node = unless});
+  if (auto named = as_field(value))
+    note({.message = fmt::format("{} is a field, and two fields cannot be compared. Write a constant, in "
+                                 "quotes if it is text.",
+                                 value.source),
+          .if_field = std::move(named),
+          .unless_node = unless});
+}
+
 std::size_t FilterBuilder::compare(std::size_t field, Operator op, const FilterWord& value) {
   if (op == Operator::equal) return one_of(field, {&value, 1});
   if (op == Operator::like || op == Operator::ilike)
     return wildcard(field, value, "%_", op == Operator::ilike);
-  if (op != Operator::matches)
-    return add({.op = op, .field = field, .literals = {literal(field, op, value)}, .text = value.text()});
+  if (op == Operator::includes && value.source == "null")
+    return add({.op = Operator::has_null, .field = field});
+  if (op != Operator::matches) {
+    const std::size_t node =
+        add({.op = op, .field = field, .literals = {literal(field, op, value)}, .text = value.text()});
+    note_value(node, value);
+    const auto other = value.other_text();
+    if (!other || is_ordering(op)) return node;
+    return either(node, add({.op = op, .field = field, .literals = {{.text = *other}}, .text = *other}));
+  }
   // A quoted pattern may have single backslashes as in SQL, or doubled ones as in JavaScript.
   std::string pattern(value.quoted.value_or(value.source));
   for (std::size_t at = 0; value.quoted && (at = pattern.find("\\\\", at)) != std::string::npos; ++at)
@@ -150,12 +205,12 @@ std::size_t FilterBuilder::one_of(std::size_t field, std::span<const FilterWord>
     for (const char* const boolean : {"true", "false"}) {
       if (value.is(boolean) && value.source != boolean) node.literals.push_back({.text = boolean});
     }
-    if (!value.quoted && value.source.contains('\\'))
-      node.literals.push_back({.text = json::unescaped(value.source)});
+    if (auto other = value.other_text()) node.literals.push_back({.text = std::move(*other)});
   }
-  if (!with_null) return add(std::move(node));
-  const std::size_t is_null = add({.op = Operator::is_null, .field = field});
-  return node.literals.empty() ? is_null : either(is_null, add(std::move(node)));
+  if (node.literals.empty()) return add({.op = Operator::is_null, .field = field});
+  const std::size_t equal = add(std::move(node));
+  note_value(equal, values.front());
+  return with_null ? either(add({.op = Operator::is_null, .field = field}), equal) : equal;
 }
 
 std::size_t FilterBuilder::regex(std::size_t field, const std::string& pattern, std::size_t at) {
@@ -180,8 +235,6 @@ std::size_t FilterBuilder::regex(std::size_t field, const std::string& pattern, 
 std::size_t FilterBuilder::wildcard(std::size_t field, const FilterWord& value, std::string_view wildcards,
                                     bool ignore_case) {
   const std::string_view source = value.quoted.value_or(value.source);
-  if (wildcards[0] != '*' && source.contains('*'))
-    hint("The wildcards of like are % and _. An asterisk matches only itself.");
   std::string pattern = ignore_case ? "(?is)^" : "(?s)^";
   for (std::size_t at = 0; at < source.size(); ++at) {
     if (wildcards.contains(source[at])) {
@@ -191,11 +244,21 @@ std::size_t FilterBuilder::wildcard(std::size_t field, const FilterWord& value, 
     if (source[at] == '\\' && at + 1 < source.size()) ++at;
     pattern += RE2::QuoteMeta(re2_piece(source.substr(at, 1)));
   }
-  return regex(field, pattern + '$', value.at);
+  const std::size_t node = regex(field, pattern + '$', value.at);
+  if (wildcards[0] != '*' && source.find_first_of("*?[") != std::string_view::npos)
+    note({.message = "The only wildcards of like are % and _. For other patterns, use matches.",
+          .if_field = expression_.fields[field],
+          .unless_node = node});
+  return node;
+}
+
+void FilterBuilder::note(Ambiguity ambiguity) {
+  if (!ambiguity.message.empty() && expression_.ambiguities.size() < kAmbiguitiesMax)
+    expression_.ambiguities.push_back(std::move(ambiguity));
 }
 
 void FilterBuilder::hint(std::string text) {
-  if (!text.empty() && expression_.hints.size() < kHintsMax) expression_.hints.push_back(std::move(text));
+  if (expression_.hints.size() < kHintsMax) expression_.hints.push_back(std::move(text));
 }
 
 Expression FilterBuilder::finish(std::size_t root) {

@@ -18,6 +18,7 @@ class FilterBuilder {
 
   std::size_t add_field(const FilterWord& word);
   [[nodiscard]] FilterField& field(std::size_t index) { return expression_.fields[index]; }
+  [[nodiscard]] bool has_fields() const { return !expression_.fields.empty(); }
 
   std::size_t add(FilterNode node);
   std::size_t both(std::size_t left, std::size_t right) {
@@ -28,6 +29,8 @@ class FilterBuilder {
   }
   std::size_t opposite(std::size_t node) { return add({.op = Operator::opposite, .left = node}); }
   std::size_t text(std::string text) { return add({.op = Operator::has_text, .text = std::move(text)}); }
+  // `beside_comparison` is true if the expression also has a comparison.
+  std::size_t text_term(const FilterWord& word, bool beside_comparison);
   std::size_t exists(std::size_t field) { return add({.op = Operator::exists, .field = field}); }
 
   std::size_t compare(std::size_t field, Operator op, const FilterWord& value);
@@ -39,11 +42,14 @@ class FilterBuilder {
 
   // Converts a time or a size with a unit to a plain number, if the field has such a unit.
   [[nodiscard]] std::optional<std::int64_t> quantity(std::size_t field, std::string_view text) const;
-  void hint(std::string text);
+  void note(Ambiguity ambiguity);
   [[nodiscard]] Expression finish(std::size_t root);
 
  private:
   FilterLiteral literal(std::size_t field, Operator op, const FilterWord& value);
+  void hint(std::string text);
+  // Notes the ambiguities of a value of the comparison `node`.
+  void note_value(std::size_t node, const FilterWord& value);
 
   FilterScanner& scanner_;
   WallMs now_;

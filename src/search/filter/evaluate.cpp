@@ -89,12 +89,10 @@ class FieldTest {
   [[nodiscard]] bool test_payload(Payload& payload) const {
     if (payload.is_null()) return wants_null();
     if (field_.path) {
-      bool found = false;
-      const bool matches = json::any_value_at(payload.content(), *field_.path, [&](std::string_view json) {
-        found = true;
-        return test_json(json, node_.op, 0);
+      const bool found = json::any_value_at(payload.content(), *field_.path, [&](std::string_view json) {
+        return wants_null() ? json != "null" : test_json(json, node_.op, 0);
       });
-      return matches || (wants_null() && !found);
+      return found != wants_null();
     }
     if (wants_null() || node_.op == Operator::exists) return !wants_null();
     if (field_.size_of) return test_json(payload.content(), node_.op, 0);
@@ -109,7 +107,7 @@ class FieldTest {
 
   // An array matches if any element matches. It also equals its own text, as in tags = [].
   [[nodiscard]] bool test_json(std::string_view json, Operator op, int depth) const {
-    if (json == "null") return wants_null();
+    if (json == "null") return op == Operator::has_null;
     if (field_.size_of) return test_text(std::to_string(size_of_json(json)));
     if (json.size() > 1 && json.front() == '"' && json.back() == '"' && !json.contains('\\'))
       return test_text(json.substr(1, json.size() - 2), op);
@@ -147,20 +145,18 @@ class FieldTest {
   const FilterField& field_;
 };
 
-bool node_holds(const Expression& expression, std::size_t index, DecodedRecord& record) {
-  const FilterNode& node = expression.nodes[index];
+}  // namespace
+
+bool Expression::holds(std::size_t index, DecodedRecord& record) const {
+  const FilterNode& node = nodes[index];
   switch (node.op) {
-    case Operator::both:
-      return node_holds(expression, node.left, record) && node_holds(expression, node.right, record);
-    case Operator::either:
-      return node_holds(expression, node.left, record) || node_holds(expression, node.right, record);
-    case Operator::opposite: return !node_holds(expression, node.left, record);
+    case Operator::both: return holds(node.left, record) && holds(node.right, record);
+    case Operator::either: return holds(node.left, record) || holds(node.right, record);
+    case Operator::opposite: return !holds(node.left, record);
     case Operator::has_text: return node.text.occurs_in(record);
-    default: return FieldTest(expression, node).holds(record);
+    default: return FieldTest(*this, node).holds(record);
   }
 }
-
-}  // namespace
 
 std::optional<double> number_in(std::string_view text) {
   const std::size_t sign = text.starts_with('-') ? 1 : 0;
@@ -181,7 +177,7 @@ bool FilterField::occurs_in(DecodedRecord& record) const {
 }
 
 bool Condition::holds(DecodedRecord& record) const {
-  return node_holds(*expression_, expression_->root, record);
+  return expression_->holds(expression_->root, record);
 }
 
 }  // namespace esc::search

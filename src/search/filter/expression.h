@@ -47,7 +47,8 @@ enum class Operator : std::uint8_t {
   opposite,
   has_text,
   // The remaining operators apply to a field.
-  is_null,
+  is_null,   // the field is missing, or all its values are null
+  has_null,  // one of its values is null
   exists,
   equal,
   less,
@@ -76,11 +77,22 @@ struct FilterNode {
   std::unique_ptr<RE2> regex{};
 };
 
+// A valid term that has another meaning in other query languages, such as `status = PA*`. Only the records
+// can show which meaning the user intended, so SearchReport decides whether the message applies.
+struct Ambiguity {
+  std::string message{};
+  std::optional<FilterField> if_field{};     // applies only if a record has this field
+  std::optional<std::size_t> unless_node{};  // does not apply if this node matches a record
+};
+
 struct Expression {
+  [[nodiscard]] bool holds(std::size_t index, DecodedRecord& record) const;
+
   std::vector<FilterNode> nodes;
   std::size_t root = 0;
   std::vector<FilterField> fields;
-  std::vector<std::string> hints;  // explanations of valid terms that users often mean differently
+  std::vector<Ambiguity> ambiguities;
+  std::vector<std::string> hints;  // explanations for a search without matches
 };
 
 // Older releases of RE2 do not accept std::string_view.

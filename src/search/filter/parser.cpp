@@ -154,11 +154,9 @@ class FilterParser {
       check(continuation_error(in_.rest()), in_.at());
       return *node;
     }
-    if (!word.quoted) {
-      check(text_error(word.source), word.at);
-      out_.hint(fmt::format("{} was searched as text, because it is not part of a comparison.", word.source));
-    }
-    return out_.text(word.text());
+    if (!word.quoted) check(text_error(word.source), word.at);
+    return out_.text_term(word,
+                          out_.has_fields() || in_.rest().find_first_of("=<>") != std::string_view::npos);
   }
 
   // Returns nullopt and consumes nothing if no operator follows `word`.
@@ -190,9 +188,12 @@ class FilterParser {
     if (values[0].empty()) return reject(fmt::format("expected a value after {}", spelling.text), at);
     if (spelling.op != Operator::equal)
       return negated_if(spelling.negated, out_.compare(field, spelling.op, values[0]));
-    const Node equal = out_.one_of(field, values);
-    return spelling.negated && values[0].source == "null" ? out_.exists(field)
-                                                          : negated_if(spelling.negated, equal);
+    if (spelling.negated && values.back().end() > in_.at())
+      out_.note({.message = fmt::format(
+                     R"(Text follows the value {}. Put a value with spaces in quotes, or add "and".)",
+                     values[0].source),
+                 .if_field = out_.field(field)});
+    return negated_if(spelling.negated, out_.one_of(field, values));
   }
 
   std::optional<Node> read_regex(std::size_t field, Operator op) {
@@ -227,7 +228,7 @@ class FilterParser {
     return values;
   }
 
-  // Reads `name [not] in (A, B)` or `"A" [not] in name`. Other uses of "in" are plain text.
+  // Reads `name [not] in (A, B)`, `name in A` or `"A" [not] in name`. Other uses of "in" are plain text.
   std::optional<Node> read_membership(const FilterWord& word) {
     FilterScanner ahead = in_;
     const bool negated = ahead.take_keyword("not");
@@ -239,9 +240,16 @@ class FilterParser {
     }
     if (!value_follows(ahead)) return std::nullopt;
     const FilterWord next = ahead.take_word();
-    if (!next.quoted && next.source.contains(','))
-      return reject("a list needs parentheses: write in (A, B)", next.at);
-    if ((!word.quoted && !number_in(word.source)) || !starts_like_field(next)) return std::nullopt;
+    const bool value_first =
+        (word.quoted || number_in(word.source)) && !next.quoted && starts_like_field(next);
+    if ((!next.quoted && next.source.contains(',')) || (negated && !value_first))
+      return reject("a list needs parentheses: write in (A, B), or put text in quotes", next.at);
+    if (!value_first) {
+      if (!starts_like_field(word) || value_follows(ahead)) return std::nullopt;
+      in_ = ahead;
+      const std::size_t field = out_.add_field(word);
+      return or_text(out_.compare(field, Operator::equal, next), field, word.at);
+    }
     in_ = ahead;
     const std::size_t field = out_.add_field(next);
     const Node node = out_.compare(field, Operator::includes, word);
@@ -276,12 +284,16 @@ class FilterParser {
     const bool is_between = keyword.is("between") && bounds_follow(ahead);
     if (!is_exists && !is_between && (spelling == nullptr || !value_follows(ahead))) return std::nullopt;
     in_ = ahead;
+    const FilterWord value = in_.peek_word(";");
     const std::size_t field = out_.add_field(word);
     const Node node =
         spelling != nullptr
             ? read_operand(field, {spelling->text, spelling->op, spelling->negated != negated}, keyword.at)
             : negated_if(negated, is_exists ? out_.exists(field) : read_between(field));
-    return negated ? node : or_text(node, field, word.at);
+    if (!negated) return or_text(node, field, word.at);
+    if (!keyword.is("is") || value.is("null") || value.is("true") || value.is("false")) return node;
+    // The phrase `card is not valid` must not match every record that lacks the field.
+    return or_text(out_.both(out_.exists(field), node), field, word.at);
   }
 
   static bool bounds_follow(FilterScanner ahead) {

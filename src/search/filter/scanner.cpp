@@ -6,6 +6,7 @@
 #include <span>
 
 #include "esc/json/json_string.h"
+#include "expression.h"
 
 namespace esc::search {
 
@@ -34,6 +35,13 @@ std::size_t symbol_length(std::string_view text, Symbols symbols) {
 
 std::string FilterWord::text() const {
   return quoted ? json::unescaped(*quoted) : std::string(source);
+}
+
+std::optional<std::string> FilterWord::other_text() const {
+  static const RE2 kSingleBackslash(R"((^|[^\\])\\[^\\"'])");
+  static const RE2 kEscape(R"(\\(u[[:xdigit:]]{4}|[-+:/]))");
+  if (!RE2::PartialMatch(re2_piece(source), quoted ? kSingleBackslash : kEscape)) return std::nullopt;
+  return quoted ? std::string(*quoted) : json::unescaped(source);
 }
 
 bool FilterWord::is(std::string_view keyword) const {

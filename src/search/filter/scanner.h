@@ -19,6 +19,9 @@ struct FilterWord {
   [[nodiscard]] std::size_t end() const { return at + source.size(); }
   // Returns the word without its quotes and with its escape sequences resolved.
   [[nodiscard]] std::string text() const;
+  // Returns the other reading of a word with backslashes: "C:\new" as it is written, or an unquoted word with
+  // its escape sequences resolved.
+  [[nodiscard]] std::optional<std::string> other_text() const;
   // Compares an unquoted word with a lower-case keyword, ignoring case.
   [[nodiscard]] bool is(std::string_view keyword) const;
 };

@@ -44,6 +44,9 @@ def all_displayed_formats_are_searched_and_gaps_are_reported(context: Context) -
     found, end = search(web, where="value.name = Müller")
     check_equal((found, end["missing_fields"], end["partly_decoded"], end["undecoded"]), ([], ["value.name"], 2, 1), "the report")
     check("@value.name" in end["hints"][0], f"the hint names the fix: {end}")
+    live = web.events("/stream/records?topic=t&from=earliest&until=end&where=name=M*")
+    for report in (search(web, where="name=M*")[1], list(live)[-1][2], web.get("/api/topics/t/events?where=name=M*")):
+        check("use like" in report["filter_error"], f"a misread filter is an error: {report}")
     page = web.get("/api/topics/t/events?at=8&limit=1&cut=4")
     check_equal(page["events"][0]["value"]["decoded"],
                 {"format": "avro", "text": "Mül", "schema_id": 7, "partial": "strings_only", "truncated": True}, "a partly decoded value")

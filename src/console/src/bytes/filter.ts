@@ -21,7 +21,7 @@ function withFewestEscapes(json: string): string {
 export function filterFor(path: string, json: string, truncated = false): string {
   const start = STRING_START.exec(json)?.[0]
   if (start !== undefined) return `${path} ${json === `${start}"` ? '=' : 'startswith'} ${withFewestEscapes(`${start}"`)}`
-  if (json.startsWith('n')) return `${path} = null`
+  if (json.startsWith('n')) return `${path} includes null` // `= null` would not match an array that also has other values
   return `${path} ${truncated ? 'startswith' : '='} ${json}`
 }
 

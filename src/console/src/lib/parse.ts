@@ -102,10 +102,10 @@ export function parsePosition(text: string): string | undefined {
   return time === undefined ? undefined : `ms:${time}`
 }
 
-// Like parsePosition, but for an esctl argument, where an age stays as typed.
+// Like parsePosition, but for an esctl argument, where a simple age stays as typed. esctl rejects ages such as "1.5 hours".
 export function positionArgument(text: string): string {
   const word = text.trim().replace(/ ago$/, '')
-  return parseDuration(word) === undefined ? (parsePosition(word) ?? word) : word
+  return /^\d+(s|min|h|d)$/.test(word) ? word : (parsePosition(word) ?? word)
 }
 
 // Returns true if each word of a list's filter occurs in one of the fields, ignoring case.

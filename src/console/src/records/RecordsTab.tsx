@@ -28,6 +28,13 @@ interface ListProps {
   setPaused: (paused: boolean) => void
 }
 
+const LIKE_A_FILTER = /[\w"'\]]\s*([=!<>]=|[=<>]|:\s*\S)|\s(in \(|like|contains|is null|is not null|between)/i
+
+// A live match shows that the filter was understood after all.
+function filterError({ records, report }: ListState): string {
+  return records.length === 0 ? (report?.filter_error ?? '') : ''
+}
+
 function StatusBar({ view, state, paused, setPaused, reading }: ListProps & { state: ListState; reading: boolean }) {
   const { stale } = useCluster()
   const { selection, linked } = view
@@ -41,14 +48,14 @@ function StatusBar({ view, state, paused, setPaused, reading }: ListProps & { st
       <div className="record-status toolbar row">
         {progress && <Meter percent={100 * progress.share} />}
         <small className="grow" role="status">
-          {stale || error ? 'Not updating' : held ? pause : statusText(selection, state)}
+          {stale || error ? 'Not updating' : filterError(state) ? 'Check the filter.' : held ? pause : statusText(selection, state)}
         </small>
         <Button variant="ghost" icon={paused ? Play : Pause} aria-label={paused ? 'Resume' : 'Pause'} onClick={() => setPaused(!paused)}>
           <span>{paused ? 'Resume' : 'Pause'}</span>
         </Button>
         <RecordTools view={view} records={records} />
       </div>
-      {!stale && <ErrorNotice error={error} />}
+      {!stale && <ErrorNotice error={error || filterError(state)} />}
       {report && <Notice tone="warn">{report}</Notice>}
       {missing && <Notice>Record {linked} no longer exists. The list starts at the next record.</Notice>}
       {skipped > 0 && <Notice>Skipped {plural(skipped, 'record')} because too many arrived at once.</Notice>}
@@ -57,9 +64,16 @@ function StatusBar({ view, state, paused, setPaused, reading }: ListProps & { st
 }
 
 function Placeholder({ view, state }: { view: RecordView; state: ListState }) {
-  if (state.records.length > 0 || state.error) return null
+  if (state.records.length > 0 || state.error || filterError(state)) return null
   if (state.busy && !state.more) return <Loading />
-  return isSearch(view.selection) ? <Empty icon={SearchX} title="No matching records" /> : <Empty icon={Inbox} title="No records" />
+  if (!isSearch(view.selection)) return <Empty icon={Inbox} title="No records" />
+  const { text, where } = view.selection
+  if (where || !LIKE_A_FILTER.test(text)) return <Empty icon={SearchX} title="No matching records" />
+  return (
+    <Empty icon={SearchX} title="No record contains this text. It looks like a filter expression.">
+      <Button onClick={() => view.update({ text: '', where: text })}>Use as filter</Button>
+    </Empty>
+  )
 }
 
 function RecordTable({ topic, onProduced, ...props }: ListProps & ProduceProps) {

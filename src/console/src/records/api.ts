@@ -36,6 +36,7 @@ export interface SearchReport {
   partly_decoded?: number
   undecoded?: number
   hints?: string[]
+  filter_error?: string
 }
 
 export interface SearchEnd extends SearchReport {

@@ -33,9 +33,10 @@ export function statusText(selection: Selection, state: ListState): string {
   return `Searched ${scope(selection)}: ${records.length === 0 ? 'no matches' : `${plural(records.length, 'record')} found`}.`
 }
 
-// The command follows a live list, prints a linked record, or prints one page from the start position.
+// The command follows a live list, prints a linked record, or prints all records from the start position.
+// A count would select other records than the page, because esctl does not merge partitions by timestamp.
 export function consumeCommand({ topic, partition }: Pick<Selection, 'topic' | 'partition'>, from: string, single: boolean, uncommitted = false): string[] {
-  const range = from === '' ? ['--from', 'last:20', '--follow'] : ['--from', positionArgument(from), '--count', String(single ? 1 : PAGE)]
+  const range = from === '' ? ['--from', `last:${PAGE}`, '--follow'] : ['--from', positionArgument(from), ...(single ? ['--count', '1'] : [])]
   const isolation = uncommitted ? ['--isolation-level', 'read_uncommitted'] : []
   return ['topic', 'consume', ...named(topic, ...(partition ? ['--partition', partition] : []), ...range, ...isolation)]
 }
