@@ -8,12 +8,13 @@ export interface Polled<T> {
   value: T | undefined
   at: number // when the value arrived
   error: string
+  denied: boolean // the error is a missing permission
   reload: () => void
 }
 
 // Polls while the tab is visible. The last value stays while a new path loads, and after any error except 404.
 export function usePolled<T>(path: string, intervalMs = 2000): Polled<T> {
-  const [result, setResult] = useState({ path, value: undefined as T | undefined, at: 0, error: '' })
+  const [result, setResult] = useState({ path, value: undefined as T | undefined, at: 0, error: '', status: 0 })
   const [round, setRound] = useState(0)
   useEffect(() => {
     const controller = new AbortController()
@@ -25,11 +26,12 @@ export function usePolled<T>(path: string, intervalMs = 2000): Polled<T> {
       try {
         const value = await request<T>(path)
         if (signal.aborted) return
-        setResult({ path, value, at: Date.now(), error: '' })
+        setResult({ path, value, at: Date.now(), error: '', status: 200 })
       } catch (error) {
         if (signal.aborted) return
-        const deleted = error instanceof HttpError && error.status === 404
-        setResult((last) => ({ path, value: last.path === path && !deleted ? last.value : undefined, at: last.at, error: (error as Error).message }))
+        const status = error instanceof HttpError ? error.status : 0
+        const { message } = error as Error
+        setResult((last) => ({ path, value: last.path === path && status !== 404 ? last.value : undefined, at: last.at, error: message, status }))
       }
       timer = window.setTimeout(() => void poll(), intervalMs)
     }
@@ -40,7 +42,8 @@ export function usePolled<T>(path: string, intervalMs = 2000): Polled<T> {
     }
   }, [path, intervalMs, round])
   const reload = useCallback(() => setRound((last) => last + 1), [])
-  return { value: result.value, at: result.at, error: result.path === path ? result.error : '', reload }
+  const isCurrent = result.path === path
+  return { value: result.value, at: result.at, error: isCurrent ? result.error : '', denied: isCurrent && result.status === 403, reload }
 }
 
 // Posts a dry run whenever `body` or `version` changes. The result is empty until the response for the current body arrives.

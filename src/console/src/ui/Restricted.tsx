@@ -10,21 +10,19 @@ import { Empty, Loaded } from './States'
 const POLL_MS = 10_000
 const NEVER_MS = 2 ** 31 - 1
 
-const isDenied = (error: string) => / permission|not authorized|AUTHORIZATION_FAILED/i.test(error)
-
 export function useRestricted<T>(path: string): Polled<T> {
   const resource = usePolled<T>(path, NEVER_MS)
-  const { at, error, reload } = resource
+  const { at, error, denied, reload } = resource
   useEffect(() => {
-    if (error ? isDenied(error) : at === 0) return
+    if (error ? denied : at === 0) return
     const timer = window.setInterval(reload, POLL_MS)
     return () => window.clearInterval(timer)
-  }, [at, error, reload])
+  }, [at, error, denied, reload])
   return resource
 }
 
 export function Restricted<T>({ resource, what, children }: { resource: Polled<T>; what: string; children: (value: T) => ReactNode }) {
-  if (!isDenied(resource.error)) return <Loaded resource={resource}>{children}</Loaded>
+  if (!resource.denied) return <Loaded resource={resource}>{children}</Loaded>
   return (
     <Empty icon={Lock} title={`You are not allowed to view ${what}.`}>
       <p>{sentence(resource.error)}</p>
