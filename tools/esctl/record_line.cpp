@@ -83,10 +83,10 @@ void add_topic_consume(CLI::App& parent, const Options& options, Command& chosen
       ->excludes("--partition");
   app->add_option_function<std::string>(
       "--isolation-level",
-      [wanted](const std::string& name) {
+      [&isolation = wanted->isolation](const std::string& name) {
         const auto level = client::isolation_named(name);
         if (!level) throw CLI::ValidationError("--isolation-level", "use read_committed or read_uncommitted");
-        wanted->isolation = *level;
+        isolation = *level;
       },
       "read_committed (default), or read_uncommitted to include aborted and open transactions");
   app->footer(kConsumeFooter);

@@ -54,7 +54,7 @@ def the_file_is_private_new_and_never_partial(context: Context) -> None:
     check_equal(path.stat().st_mode & 0o777, 0o600, "the mode")
     extracted = subprocess.run(["tar", "xzOf", path, "--wildcards", "*/manifest.json"], capture_output=True, check=True)
     check_equal((len(json.loads(extracted.stdout)["nodes"]), extracted.stderr), (1, b""), "the manifest as tar reads it")
-    check("data from 1 of 1 node" in esctl(*BUNDLE, "../named.tar.gz"), "the summary")
+    check("data from 1 of 1 node" in esctl(*BUNDLE, str(directory.parent / "named.tar.gz")), "the summary")
     Path("link").symlink_to("absent")
     for name, message in ((path.name, "already exists"), ("link", "already exists"), (path.name + "/file", "cannot write")):
         esctl.fails(FAILURE, message, *BUNDLE, name)
