@@ -447,6 +447,7 @@ def every_screen_is_accessible_in_both_themes_and_fits_a_phone(context: Context)
     web.post("/consumers/billing/instances/one/assignments", {"partitions": [{"topic": "orders", "partition": 0}]}, 204)
     web.post("/consumers/billing/instances/one/offsets", {"offsets": [{"topic": "orders", "partition": 0, "offset": 1}]})
     screens = {"overview": "", "topics": "topics", "topic": "topics/orders", "event": "topics/orders/0/3", "readers": "topics/orders/readers",
+               "metrics": "topics/orders/metrics",
                "partitions": "topics/orders/partitions", "settings": "topics/orders/settings", "long": f"topics/{long}", "groups": "groups",
                "group": "groups/billing", "nodes": "nodes", "access": "access"}
     with browser() as running:

@@ -4,7 +4,7 @@ import { useListView } from '../lib/route'
 import { PageHeader } from '../ui/Page'
 import { PAGE_SIZE } from '../ui/Pager'
 import { useRestricted } from '../ui/Restricted'
-import { Badge, type Tone } from '../ui/Status'
+import { Badge, Notice, type Tone } from '../ui/Status'
 import { Acls } from './Acls'
 import type { UserList } from './api'
 import { Denials } from './Denials'
@@ -21,6 +21,12 @@ export function AccessPage() {
   return (
     <>
       <PageHeader title="Access" detail={tone && <Badge tone={tone}>ACLs: {mode}</Badge>} />
+      {users.value?.rights === 'off' && (
+        <Notice tone="warn">
+          Any client that can connect may read and write every topic. To restrict clients, create users and ACLs, and set <code>kafka.authorization</code> to{' '}
+          <code>on</code>.
+        </Notice>
+      )}
       <Users resource={users} view={view} editable={editable} />
       {rest && <Acls editable={editable} />}
       <Denials editable={editable} />

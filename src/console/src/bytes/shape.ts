@@ -39,7 +39,7 @@ const LABELS: Record<string, string> = {
 }
 
 const NOTES: Record<string, string> = {
-  strings_only: 'Only strings are shown and searched. Field names, numbers and other values need the Avro schema.',
+  strings_only: 'Only strings are shown and searched. Field names, numbers and other values need the Avro schema. The console cannot load schemas yet.',
   field_numbers: 'Fields are shown by number, and their types are inferred. Names and default values need the Protobuf schema.',
   too_large: 'Only the start is shown and searched, because the data exceeds the decompression limit.',
   damaged: 'Only the start is shown and searched, because the compressed data is damaged.',

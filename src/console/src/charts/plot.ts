@@ -53,10 +53,11 @@ function drawMarks(plot: uPlot, history: History) {
   const { ctx, bbox } = plot
   ctx.save()
   ctx.lineWidth = uPlot.pxRatio
-  ctx.setLineDash([3 * uPlot.pxRatio])
   const failuresLast = marksInRange(history).sort((a, b) => Number(a.kind === 'lost') - Number(b.kind === 'lost'))
   for (const { at, kind } of failuresLast) {
     const x = Math.round(plot.valToPos(at - ((at - begin) % step), 'x', true)) + 0.5
+    ctx.setLineDash(kind === 'lost' ? [] : [3 * uPlot.pxRatio])
+    ctx.globalAlpha = kind === 'lost' ? 1 : 0.4
     ctx.strokeStyle = token(kind === 'lost' ? '--bad' : '--muted')
     ctx.stroke(new Path2D(`M${x},${bbox.top}v${bbox.height}`))
   }

@@ -70,17 +70,17 @@ const partitionColumns: Column<GroupPartition>[] = [
 const memberColumns: Column<Group['members'][number]>[] = [
   { title: 'Member id', cell: (member) => <code>{member.id}</code> },
   { title: 'Client id', kind: 'long', cell: (member) => member.client_id },
-  { title: 'Host', cell: (member) => member.host },
+  { title: 'Host', cell: (member) => member.host.replace(/^\//, '') },
   { title: 'Partitions', kind: 'numeric', sort: (member) => member.partitions, cell: (member) => count(member.partitions) },
 ]
 
-function LagCharts({ group }: { group: string }) {
+function LagCharts({ group }: { group: Group }) {
   return (
-    <Loaded resource={useHistory({ group })}>
+    <Loaded resource={useHistory({ group: group.group })}>
       {(history) => (
         <div className="grid">
-          <Chart title="Lag (records)" unit="count" history={history} series={[{ label: 'All partitions', values: history.series['lag_events'] }]} />
-          <Chart title="Lag (time)" unit="ms" history={history} series={[{ label: 'Oldest record', values: history.series['lag_ms'] }]} />
+          <Chart title="Lag (records)" unit="count" history={history} series={[{ label: 'All partitions', values: history.series['lag_events'], current: group.lag_events }]} />
+          <Chart title="Lag (time)" unit="ms" history={history} series={[{ label: 'Oldest record', values: history.series['lag_ms'], current: group.lag_ms }]} />
         </div>
       )}
     </Loaded>
@@ -141,7 +141,7 @@ export function GroupPage({ name }: { name: string }) {
             <SectionHeader title="Metrics">
               <RangePicker />
             </SectionHeader>
-            <LagCharts group={name} />
+            <LagCharts group={group} />
             <Panel title="Partitions">
               <Table
                 label="Partitions"

@@ -1,6 +1,6 @@
 import { useState, type ReactNode } from 'react'
 
-import { bytes, count, time } from '../lib/format'
+import { bytes, count, plural, time } from '../lib/format'
 import { usePolled, usePreview } from '../lib/hooks'
 import { query, request, segment } from '../lib/http'
 import { parsePosition } from '../lib/parse'
@@ -23,6 +23,11 @@ function effect({ from, to }: Change) {
   if (from === null) return 'First commit'
   if (to > from) return <span className="toned warn">Skips {count(to - from)}</span>
   return to < from ? `Replays ${count(from - to)}` : 'No change'
+}
+
+function totalEffect(changes: Change[]): string {
+  const moved = (sign: number) => changes.reduce((sum, { from, to }) => sum + Math.max(0, sign * (to - (from ?? to))), 0)
+  return `In ${plural(changes.length, 'partition')}, the consumers will replay ${plural(moved(-1), 'offset')} and skip ${count(moved(1))}.`
 }
 
 const previewColumns: Column<Change>[] = [
@@ -66,6 +71,7 @@ function ResetDialog({ group, onChange, title, topic, partitions, position, inva
       {children}
       {byOffset.length > 1 && <Notice tone="warn">The same offset applies to {count(byOffset.length)} partitions.</Notice>}
       {byOffset.some((change) => change.to !== Number(to)) && <Notice>An offset that is out of range is replaced by the earliest or latest offset.</Notice>}
+      {preview && preview.partitions.length > 1 && <p>{totalEffect(preview.partitions)}</p>}
       {preview && <Table label="Preview" columns={previewColumns} rows={preview.partitions} rowKey={(row) => row.partition} empty="Nothing would change." />}
     </FormDialog>
   )

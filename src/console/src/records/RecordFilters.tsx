@@ -28,7 +28,7 @@ export function RecordFilters({ view: { selection, from, update }, onClear }: { 
       <Button icon={ListFilter} aria-expanded={open} onClick={() => setOpen(!open)}>
         Filters{active > 0 && ` (${active})`}
       </Button>
-      <FilterField label="Filter" {...bind('where')} placeholder="status = PAID and total > 100" />
+      <FilterField label="Filter" {...bind('where')} placeholder="e.g. field = value and other.field > 10" />
       <FilterField label="Key equals" {...bind('key')} placeholder="Any" />
       <FilterField label="Partition" {...bind('partition')} type="number" placeholder="All" />
       <FilterField label="From" value={positionInput(from, typedFrom)} onChange={setFrom} suggestions={POSITIONS} placeholder="Newest" />

@@ -48,14 +48,15 @@ function ChangeSetting({ topic, setting, onChange, reset = false }: Props & { re
   )
 }
 
-function SettingRow(props: Props) {
+function SettingRow({ policy, ...props }: Props & { policy: string }) {
   const { mayChange } = useCluster()
   const { setting } = props
   const text = displayValue(setting, setting.value)
   return (
     <tr className={setting.changed ? 'changed' : undefined}>
       <td>
-        <code>{setting.name}</code> {setting.changed && <Badge tone="info">Changed</Badge>}
+        <code>{setting.name}</code> {setting.changed && <Badge tone="info">Changed</Badge>}{' '}
+        {policy === 'compact' && setting.name.startsWith('retention.') && <Badge>No effect while the policy is compact</Badge>}
         <small>{setting.explanation}.</small>
       </td>
       <td>
@@ -82,7 +83,7 @@ function SettingRow(props: Props) {
   )
 }
 
-function SettingsTable({ categories, ...props }: Omit<Props, 'setting'> & { categories: [string, TopicSetting[]][] }) {
+function SettingsTable({ categories, ...props }: Omit<Props, 'setting'> & { categories: [string, TopicSetting[]][]; policy: string }) {
   const { mayChange } = useCluster()
   return (
     <div className="table topic-settings">
@@ -120,6 +121,7 @@ export function SettingsTab({ topic }: { topic: string }) {
   const settings = resource.value?.settings ?? []
   const changed = settings.filter((setting) => setting.changed)
   const listed = onlyChanged.checked ? changed : settings.filter((setting) => setting.has_effect || setting.changed || showAll.checked || filter)
+  const policy = settings.find(({ name }) => name === 'cleanup.policy')?.value ?? ''
   const categories = byCategory(listed, filter)
   const empty = filter ? 'No setting matches the filter.' : 'All settings have their default values.'
   const tools = resource.value && (
@@ -132,7 +134,7 @@ export function SettingsTab({ topic }: { topic: string }) {
   return (
     <Panel tools={tools}>
       <Restricted resource={resource} what="the settings of this topic">
-        {() => (categories.length === 0 ? <Empty title={empty} /> : <SettingsTable topic={topic} categories={categories} onChange={resource.reload} />)}
+        {() => (categories.length === 0 ? <Empty title={empty} /> : <SettingsTable topic={topic} categories={categories} policy={policy} onChange={resource.reload} />)}
       </Restricted>
     </Panel>
   )

@@ -12,13 +12,14 @@ import { Loaded } from '../ui/States'
 import { Badge } from '../ui/Status'
 import type { Topic } from './api'
 import { ConsumersTab } from './ConsumersTab'
+import { MetricsTab } from './MetricsTab'
 import { PartitionsTab } from './PartitionsTab'
 import { SettingsTab } from './SettingsTab'
 import { TopicActions } from './TopicActions'
 import { TopicSummary } from './TopicSummary'
 
 // The keys appear in links and must not change.
-const TABS = { events: 'Records', readers: 'Consumers', transactions: 'Transactions', partitions: 'Partitions', settings: 'Settings' }
+const TABS = { events: 'Records', metrics: 'Metrics', readers: 'Consumers', transactions: 'Transactions', partitions: 'Partitions', settings: 'Settings' }
 const PARTITIONS_MAX = 200 // the API's largest page
 
 // Counts how often the topic was deleted and created again, which is the only way for its end offsets to decrease.
@@ -62,6 +63,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
             <TopicSummary topic={topic} />
             <Tabs label="Topic" tabs={TABS} current={current} href={(each) => link('topics', name, each)} />
             {current === 'events' && <RecordsTab topic={name} generation={generation} onProduced={setProduced} />}
+            {current === 'metrics' && <MetricsTab topic={name} />}
             {current === 'readers' && <ConsumersTab topic={name} />}
             {current === 'transactions' && <TransactionsTab topic={name} />}
             {current === 'partitions' && <PartitionsTab topic={name} />}
