@@ -143,11 +143,16 @@ std::string plain_setting(std::string_view key, std::string_view value) {
 
 std::string duration_text(std::int64_t milliseconds) {
   if (milliseconds < 0) return "?";
-  const std::int64_t seconds = milliseconds / 1000;
-  if (seconds < 60) return with_tenths(static_cast<double>(milliseconds) / 1000) + " s";
-  if (seconds < 3600) return std::to_string(seconds / 60) + " min";
-  if (seconds < 48 * 3600) return std::to_string(seconds / 3600) + " h";
-  return std::to_string(seconds / 86400) + " days";
+  // As in the console, only values below 10 keep a fraction.
+  const auto rounded = [](double value) {
+    const std::int64_t tenths = std::llround(value * 10);
+    return tenths < 100 && tenths % 10 != 0 ? with_tenths(value) : std::to_string(std::llround(value));
+  };
+  const double seconds = static_cast<double>(milliseconds) / 1000;
+  if (seconds < 60) return rounded(seconds) + " s";
+  if (seconds < 3600) return rounded(seconds / 60) + " min";
+  if (seconds < 48 * 3600) return rounded(seconds / 3600) + " h";
+  return std::to_string(milliseconds / 86'400'000) + " days";  // never overstates the time to an expiry
 }
 
 std::string size_text(std::int64_t bytes) {

@@ -45,5 +45,13 @@ TEST(Sizes, are_short) {
   EXPECT_EQ(size_text(std::int64_t{5} << 40), "5.0 TiB");
 }
 
+TEST(Moment, only_durations_below_ten_units_have_a_fraction) {
+  EXPECT_EQ(duration_text(1'900), "1.9 s");
+  EXPECT_EQ(duration_text(44'300), "44 s");
+  EXPECT_EQ(duration_text(96'000), "1.6 min");
+  EXPECT_EQ(duration_text(7'200'000), "2 h");
+  EXPECT_EQ(duration_text(3 * 86'400'000 - 1), "2 days");
+}
+
 }  // namespace
 }  // namespace esc
