@@ -94,7 +94,7 @@ test('only sortable columns have a header button', () => {
 })
 
 test('a value whose refresh failed is marked as stale', () => {
-  shows(<Loaded resource={{ value: 7, at: 0, error: 'timed out', reload: noop }}>{String}</Loaded>, 'Data is from', 'timed out', 'stale">7<')
+  shows(<Loaded resource={{ value: 7, at: 0, error: 'timed out', denied: false, reload: noop }}>{String}</Loaded>, 'Data is from', 'timed out', 'stale">7<')
 })
 
 test('the overview renders before the history arrives', () => {

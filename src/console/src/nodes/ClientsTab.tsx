@@ -12,7 +12,7 @@ const identity = (client: Client) => [client.client_id, client.principal, client
 const keyOf = (client: Client) => JSON.stringify(identity(client))
 
 const columns: Column<Client>[] = [
-  { title: 'Client ID', cell: (client) => <span>{client.client_id || MISSING}</span>, sort: (client) => client.client_id },
+  { title: 'Client id', cell: (client) => <span>{client.client_id || MISSING}</span>, sort: (client) => client.client_id },
   { title: 'Principal', kind: 'long', cell: (client) => client.principal, sort: (client) => client.principal },
   { title: 'Host', kind: 'long', cell: (client) => client.host, sort: (client) => client.host },
   { title: 'Software', kind: 'long', cell: (client) => software(client) || MISSING, sort: software },
