@@ -12,7 +12,6 @@ from typing import Any
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import SECRET, TUNING, Cluster
 from harness.esctl import FAILURE, USAGE, Esctl
-from harness.programs import released
 from harness.server import free_ports
 from harness.transactions import Transactor
 
@@ -142,16 +141,3 @@ def a_bundle_needs_no_quorum_and_outlasts_a_frozen_node(context: Context) -> Non
     files = eventually(survivor_is_complete, 180, what="node 3 responds within the timeout")
     check_equal((missing(files, 1), missing(files, 2)), ({"*"}, {"*"}), "the files of the other nodes")
     check("no_leader" in files["node-3/server.log"] and "leader" in files["manifest.json"]["findings"][0], files["manifest.json"])
-
-
-@test(timeout=240)
-def nodes_of_earlier_releases_supply_status_and_settings(context: Context) -> None:
-    for version in ("0.1.0", "0.2.0", "0.3.0"):
-        cluster = Cluster(context, nodes=1, groups=1, data_dirs={1: context.dir / version})
-        cluster[1].binary = str(released(version) / "escd")
-        cluster.start().create_topic("orders", 1)
-        files = collect(Esctl(context, "-b", cluster.bootstrap))
-        check_equal(missing(files, 1, "earlier release"), RECENT_FILES, version)
-        check(files["node-1/status.json"]["groups"] and files["node-1/settings.json"] and files["node-1/end-offsets.json"], version)
-        check(SECRET not in repr(files), f"the bundle of {version} contains the cluster secret")
-        cluster[1].kill()

@@ -11,7 +11,8 @@ from pathlib import Path
 
 from harness import history
 from harness.cases import Context, check, check_equal, eventually, test
-from harness.cluster import STEADY, TUNING, Cluster, Load, Node
+from harness.cluster import SECRET, STEADY, TUNING, Cluster, Load, Node
+from harness.esctl import Esctl
 from harness.programs import released
 from harness.protocol import RawClient
 from harness.records import batch_of
@@ -23,6 +24,7 @@ from suites.closing import ClusterWithSecretFiles, Operator, check_no_plaintext
 from suites.console_logins import CONSOLE
 from suites.current_clients import CONSUMER_GROUP_HEARTBEAT
 from suites.dedup import WINDOW, numbers_of, produce_events, stock_producer
+from suites.esctl_bundle import RECENT_FILES, collect, missing
 from suites.groups import Member, committed
 from suites.producers import IDEMPOTENT
 from suites.revocation import check_new_password_ends_the_old
@@ -474,3 +476,16 @@ def a_cluster_that_the_release_before_has_closed_loses_its_plaintext_ports(conte
     operator.says("no node has a plaintext port", "--close")
     check_no_plaintext(operator)
     check_equal(Web(web_port(node), "localhost", str(operator.directory / "ca.pem")).ask("GET", "/livez").status, 200, "a probe on the node")
+
+
+@test(timeout=240)
+def a_debug_bundle_has_the_status_and_settings_of_earlier_releases(context: Context) -> None:
+    for version in ("0.1.0", "0.2.0", "0.3.0"):
+        cluster = Cluster(context, nodes=1, groups=1, data_dirs={1: context.dir / version})
+        cluster[1].binary = str(released(version) / "escd")
+        cluster.start().create_topic("orders", 1)
+        files = collect(Esctl(context, "-b", cluster.bootstrap))
+        check_equal(missing(files, 1, "earlier release"), RECENT_FILES, version)
+        check(files["node-1/status.json"]["groups"] and files["node-1/settings.json"] and files["node-1/end-offsets.json"], version)
+        check(SECRET not in repr(files), f"the bundle of {version} contains the cluster secret")
+        cluster[1].kill()
