@@ -153,7 +153,7 @@ def a_node_page_shows_resources_clients_and_settings_to_permitted_users(context:
         settings = show_tab("Configuration", "Settings")
         settings.filter(has=opened.get_by_text("cluster.secret", exact=True)).get_by_text("Hidden").wait_for()
         check(SECRET not in opened.content(), "the page has the cluster secret")
-        opened.get_by_label("Changed only").click()
+        opened.get_by_label("Only changed").click()
         eventually(lambda: settings.filter(has_not=opened.locator(".badge")).count() == 0, what="only changed settings")
         opened.get_by_label("Filter settings").fill("ELECTION 1500")
         eventually(lambda: settings.locator("td > code").all_inner_texts() == ["tuning.raft.election_max_ms", "1500ms"], what="one setting")

@@ -54,8 +54,9 @@ function drawMarks(plot: uPlot, history: History) {
   ctx.save()
   ctx.lineWidth = uPlot.pxRatio
   const failuresLast = marksInRange(history).sort((a, b) => Number(a.kind === 'lost') - Number(b.kind === 'lost'))
-  for (const { at, kind } of failuresLast) {
-    const x = Math.round(plot.valToPos(at - ((at - begin) % step), 'x', true)) + 0.5
+  const onePerStep = new Map(failuresLast.map(({ at, kind }) => [at - ((at - begin) % step), kind]))
+  for (const [at, kind] of onePerStep) {
+    const x = Math.round(plot.valToPos(at, 'x', true)) + 0.5
     ctx.setLineDash(kind === 'lost' ? [] : [3 * uPlot.pxRatio])
     ctx.globalAlpha = kind === 'lost' ? 1 : 0.4
     ctx.strokeStyle = token(kind === 'lost' ? '--bad' : '--muted')

@@ -59,7 +59,7 @@ export function ConfigurationTab({ id, settings }: { id: number; settings: NodeS
   const tools = (
     <>
       <SearchBox label="Filter settings" value={filter} onChange={setFilter} />
-      <Checkbox label="Changed only" checked={changedOnly} onChange={(checked) => setParameters({ changed: checked ? 'true' : undefined })} />
+      <Checkbox label="Only changed" checked={changedOnly} onChange={(checked) => setParameters({ changed: checked ? 'true' : undefined })} />
       <small className="setting-count">
         {plural(rows.length, 'setting')}, {count(rows.filter(isChanged).length)} changed
       </small>

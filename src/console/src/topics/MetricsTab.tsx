@@ -7,14 +7,14 @@ import { Loaded } from '../ui/States'
 export function MetricsTab({ topic }: { topic: string }) {
   return (
     <>
-      <SectionHeader title="Metrics">
+      <SectionHeader title="Throughput and size">
         <RangePicker />
       </SectionHeader>
       <Loaded resource={useHistory({ topic })}>
         {(history) => (
           <div className="grid">
-            <Chart title="Record throughput" unit="rate" history={history} series={[{ label: 'Records', values: history.series['events_per_second'] }]} />
-            <Chart title="Topic size" unit="bytes" history={history} series={[{ label: 'Per node', values: history.series['bytes'] }]} />
+            <Chart prominent title="Record throughput" unit="rate" history={history} series={[{ label: 'produced', values: history.series['events_per_second'] }]} />
+            <Chart prominent title="Topic size" unit="bytes" history={history} series={[{ label: 'per node', values: history.series['bytes'] }]} />
           </div>
         )}
       </Loaded>
