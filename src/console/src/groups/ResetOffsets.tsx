@@ -27,7 +27,8 @@ function effect({ from, to }: Change) {
 
 function totalEffect(changes: Change[]): string {
   const moved = (sign: number) => changes.reduce((sum, { from, to }) => sum + Math.max(0, sign * (to - (from ?? to))), 0)
-  return `In ${plural(changes.length, 'partition')}, the consumers will replay ${plural(moved(-1), 'offset')} and skip ${count(moved(1))}.`
+  const moves = [moved(-1) && `back by ${plural(moved(-1), 'offset')}`, moved(1) && `forward by ${plural(moved(1), 'offset')}`].filter(Boolean)
+  return moves.length === 0 ? 'No committed offset moves.' : `In total, the consumer group moves ${moves.join(' and ')}.`
 }
 
 const previewColumns: Column<Change>[] = [

@@ -128,7 +128,7 @@ export function SettingsTab({ topic }: { topic: string }) {
     <>
       <SearchBox label="Filter settings" value={filter} onChange={setFilter} />
       <Checkbox label={`Only changed (${changed.length})`} {...onlyChanged} />
-      <Checkbox label="Show settings without effect" {...showAll} />
+      <Checkbox label="Show ignored Kafka settings" {...showAll} />
     </>
   )
   return (
