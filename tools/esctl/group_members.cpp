@@ -71,7 +71,7 @@ Json members_json(const DescribedGroup& group) {
     for (const auto& [topic, partitions] : member.assignment) {
       Json numbers = Json::array();
       for (const std::int32_t partition : partitions) numbers.push(partition);
-      topics.set(topic, std::move(numbers));
+      topics.set(topic, numbers);
     }
     Json json = Json::object();
     json.set("member", member.id);
