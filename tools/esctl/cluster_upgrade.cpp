@@ -1,4 +1,4 @@
-// cluster upgrade: which level the cluster has, and the step to the next one.
+// cluster upgrade: shows the cluster's feature level, and finalizes an upgrade.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,6 +6,7 @@
 
 #include "cluster_client.h"
 #include "commands.h"
+#include "esc/base/feature_level.h"
 #include "esc/client/remedy.h"
 #include "esc/wire/api/metadata.h"
 #include "esc/wire/api/upgrade.h"
@@ -23,7 +24,31 @@ using Response = Reply<wire::UpgradeResponse>;
 constexpr auto kAskAgain = std::chrono::milliseconds(100);
 constexpr auto kUpgradeTimeout = std::chrono::seconds(3);  // of one attempt, elections included
 
-// Nodes of release 0.1.0 close the connection at this question: the others are asked.
+// A restarted node serves clients before its peers have reconnected. Until then, the peers report its feature
+// level as unknown, or report that of its previous release. The command waits at most this long for them.
+constexpr auto kReconnectTime = std::chrono::seconds(5);
+
+Deadline reconnect_deadline(Deadline deadline) {
+  const Deadline now = Clock::now();
+  return now + std::min<Clock::duration>(kReconnectTime, (deadline - now) / 2);
+}
+
+bool is_from_newest_release(const wire::UpgradeResponse& response) {
+  return std::ranges::all_of(response.nodes,
+                             [&](const auto& node) { return node.level_max <= response.level_max; });
+}
+
+bool is_complete(const wire::UpgradeResponse& response) {
+  return response.level >= response.level_max;
+}
+
+bool all_nodes_connected(const wire::UpgradeResponse& response) {
+  return std::ranges::all_of(response.nodes,
+                             [](const auto& node) { return node.level_max > 0 && node.seen_ms == 0; });
+}
+
+// Prefers a node that runs the newest release, because an older one does not know the new feature level.
+// Release 0.1.0 closes the connection when it receives this request.
 Result<Response> ask_any(const Options& options, Deadline deadline) {
   std::vector<std::string> addresses = options.addresses();
   if (auto any = connect_any(addresses, deadline)) {
@@ -35,23 +60,40 @@ Result<Response> ask_any(const Options& options, Deadline deadline) {
     return std::unexpected(any.error());
   }
   bool closed = false;
-  Error last;
+  Result<Response> older = fail(Errc::closed, "no node responded");
   for (const std::string& address : addresses) {
     auto client = connect_to(address, std::min(deadline, Clock::now() + kUpgradeTimeout));
     auto answer = client ? client->call<wire::UpgradeResponse>(wire::UpgradeRequest{})
                          : Result<Response>(std::unexpected(client.error()));
-    if (answer) return answer;
-    closed = closed || (client && answer.error().code == Errc::closed);
-    last = answer.error();
+    if (answer && answer->message.error_code != wire::ErrorCode::none)
+      return std::unexpected(server_error("cannot read the feature levels", answer->message.error_code,
+                                          answer->message.error_message));
+    if (answer && is_from_newest_release(answer->message)) return answer;
+    closed = closed || (client && !answer && answer.error().code == Errc::closed);
+    if (!older) older = std::move(answer);
   }
-  if (!closed) return std::unexpected(last);
+  if (older || !closed) return older;
   return fail(Errc::unsupported,
               "the nodes run a release without feature levels. Upgrade them one at a time, then run this "
               "command again");
 }
 
-// At the controller, which may be moving.
+// Repeats the request while a node is disconnected, because that node may be restarting with another release.
+Result<Response> current_levels(const Options& options, Deadline deadline) {
+  const Deadline wait_until = reconnect_deadline(deadline);
+  auto response = ask_any(options, deadline);
+  while (response && response->message.level < kFeatureLevelMax.value() &&
+         !all_nodes_connected(response->message) && Clock::now() < wait_until) {
+    std::this_thread::sleep_for(kAskAgain);
+    auto next = ask_any(options, wait_until);
+    if (next && is_from_newest_release(next->message)) response = std::move(next);
+  }
+  return response;
+}
+
+// Retries while the controller moves, or has not yet learned the feature level of a node.
 Result<Response> finalize(const Options& options, Deadline deadline) {
+  const Deadline wait_until = reconnect_deadline(deadline);
   for (;;) {
     auto client = connect_controller(options.addresses(), std::min(deadline, Clock::now() + kUpgradeTimeout));
     if (!client) return std::unexpected(client.error());
@@ -59,7 +101,10 @@ Result<Response> finalize(const Options& options, Deadline deadline) {
     if (!answer) return answer;
     const auto& said = answer->message;
     if (said.error_code == wire::ErrorCode::none) return answer;
-    if (client::remedy_for(said.error_code) != client::Remedy::another_node || Clock::now() >= deadline)
+    const bool retriable = said.error_code == wire::ErrorCode::policy_violation
+                               ? Clock::now() < wait_until
+                               : client::remedy_for(said.error_code) == client::Remedy::another_node;
+    if (!retriable || Clock::now() >= deadline)
       return std::unexpected(
           server_error("cannot finalize the upgrade", said.error_code, said.error_message));
     std::this_thread::sleep_for(kAskAgain);
@@ -98,7 +143,7 @@ std::string nodes_to_upgrade(const wire::UpgradeResponse& response) {
 }
 
 std::string next_step(const wire::UpgradeResponse& answer) {
-  if (answer.level >= answer.level_max) return "The upgrade is complete.";
+  if (is_complete(answer)) return "The upgrade is complete.";
   if (!can_follow(answer))
     return fmt::format("Not ready to finalize. Start the new release on {}.", nodes_to_upgrade(answer));
   return "Ready to finalize: run esctl cluster upgrade --finalize. After that, you cannot downgrade to the "
@@ -127,12 +172,12 @@ void print_text(const wire::UpgradeResponse& answer) {
 
 Status cluster_upgrade(const Options& options, bool finalizes) {
   const Deadline deadline = options.deadline();
-  auto answer = ask_any(options, deadline);
-  // An older controller would not understand the order; then its answer is known already.
+  auto answer = current_levels(options, deadline);
+  // A controller of an older release might not support the request.
   if (answer && finalizes && can_follow(answer->message)) answer = finalize(options, deadline);
   if (!answer) return std::unexpected(answer.error());
   const wire::UpgradeResponse& said = answer->message;
-  if (finalizes && !can_follow(said)) {
+  if (finalizes && !is_complete(said) && !can_follow(said)) {
     return fail(
         Errc::invalid_argument,
         fmt::format("cannot finalize the upgrade because feature level {} is not supported by {}. Start the "

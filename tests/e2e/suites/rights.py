@@ -158,6 +158,7 @@ def a_team_goes_on_while_it_gets_rights_and_others_are_refused(context: Context)
         seen = json.loads(ask(user, "--output", "json", "group", "list"))
         check_equal(([topic["topic"] for topic in topics], [group["group"] for group in seen]), wanted, f"topics and groups that {user} sees")
     shows(ask("bob", "node", "list", succeeds=False), "CLUSTER_AUTHORIZATION_FAILED")
+    shows(ask("bob", "cluster", "upgrade", succeeds=False), "CLUSTER_AUTHORIZATION_FAILED")
 
     # One command gives him what is his own, another one the right to ask how the cluster is.
     ask("root", "acl", "allow", "bob", "all", "--topic", "bob-*", "--group", "bob-*", "--transactional-id", "bob-*")

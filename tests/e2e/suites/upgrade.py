@@ -453,6 +453,37 @@ def an_operator_is_told_what_an_upgrade_needs(context: Context) -> None:
     cluster.stop_all()
 
 
+@test(timeout=200)
+def the_upgrade_command_reports_a_node_that_has_just_restarted(context: Context) -> None:
+    old, new = released("0.3.0"), context.build_dir
+    cluster = start_with(context, old)
+    eventually(lambda: levels(context, cluster)[0] == 3, what="the initial feature level")
+    through_node_1 = Esctl(context, "--bootstrap", cluster[1].bootstrap)
+
+    def restart(number: int, programs: Path) -> None:
+        cluster[number].stop()
+        install([cluster[number]], programs)
+        cluster[number].start()
+
+    restart(2, new)
+    report = esctl(context, cluster, "cluster", "upgrade")
+    check("new release on node 1 (feature level 3), node 3 (feature level 3)." in report, f"with an old node as the first address: {report}")
+    restart(1, new)
+    restart(3, new)
+    check_equal(through_node_1.json("cluster", "upgrade")["ready"], True, "ready to finalize right after the last restart")
+    restart(3, old)
+    through_node_1.fails(FAILED, "node 3 (feature level 3)", "cluster", "upgrade", "--finalize")
+    restart(3, new)
+    check_equal(through_node_1.json("cluster", "upgrade", "--finalize")["level"], LEVEL, "the finalized feature level")
+
+    # No running node has seen node 3, which does not matter once the upgrade is complete.
+    cluster.stop_all()
+    for node in cluster.nodes[:2]:
+        node.start()
+    eventually(lambda: levels(context, cluster)[0] == LEVEL, what="the feature level after a restart")
+    check("The upgrade is complete" in through_node_1("cluster", "upgrade", "--finalize"), "finalizing again")
+
+
 @test(timeout=300)
 def a_cluster_that_the_release_before_has_closed_loses_its_plaintext_ports(context: Context) -> None:
     old = released("0.3.0")
