@@ -12,7 +12,8 @@ namespace esc::esctl {
 
 namespace {
 
-constexpr std::int16_t kFetchByTopicName = 12;  // later versions identify topics by id
+// A fetch by name would apply the offsets of a deleted topic to a new topic with the same name.
+constexpr std::int16_t kFetchByTopicId = 13;
 constexpr std::int32_t kFetchWaitMs = 500;
 constexpr std::int32_t kFetchResponseBytes = 2 * kMiB;
 constexpr std::size_t kDecompressedBytesMax = 1024 * kMiB;
@@ -72,6 +73,13 @@ Status RecordFetcher::find_missing_leaders() {
   const auto leaders = session_.leaders(topics_in(missing));
   if (!leaders) return std::unexpected(leaders.error());
   metadata_due_ = Deadline::clock::now() + kMetadataPause;
+  for (const auto& [name, topic] : *leaders) {
+    if (topic_ids_.try_emplace(name, topic.id).first->second != topic.id)
+      return fail(
+          Errc::not_found,
+          fmt::format("topic {} was deleted and created again. Run the command again to read it", name));
+    topic_names_[topic.id] = name;
+  }
   for (const TopicPartition& partition : missing) {
     if (const auto address = leader_address(*leaders, partition)) {
       cursors_[partition].leader = *address;
@@ -116,7 +124,7 @@ Status RecordFetcher::send_fetch(const std::string& address, std::vector<Cursors
                        .fetch_offset = each->second.next,
                        .partition_max_bytes = kFetchResponseBytes});
     if (topics.empty() || topics.back().topic != each->first.topic)
-      topics.push_back({.topic = each->first.topic});
+      topics.push_back({.topic = each->first.topic, .topic_id = topic_ids_.at(each->first.topic)});
     topics.back().partitions = std::span(entries).last(topics.back().partitions.size() + 1);
   }
   link.connection.set_deadline(session_.request_deadline());
@@ -126,7 +134,7 @@ Status RecordFetcher::send_fetch(const std::string& address, std::vector<Cursors
                                                  .max_bytes = kFetchResponseBytes,
                                                  .isolation_level = static_cast<std::int8_t>(isolation_),
                                                  .topics = topics},
-                              kFetchByTopicName);
+                              kFetchByTopicId);
 }
 
 void RecordFetcher::receive_fetches() {
@@ -156,12 +164,15 @@ Status RecordFetcher::receive_fetch(LeaderLink& link) {
     return std::unexpected(server_error("cannot fetch records", reply->message.error_code, ""));
   session_.note_throttle(reply->message.throttle_time_ms);
   for (const auto& topic : reply->message.responses) {
+    const std::string name = topic.topic.empty() ? topic_names_[topic.topic_id] : std::string(topic.topic);
     for (const auto& fetched : topic.partitions) {
-      const auto found = cursors_.find({std::string(topic.topic), fetched.partition_index});
+      const auto found = cursors_.find({name, fetched.partition_index});
       if (found == cursors_.end()) continue;
       auto& [partition, cursor] = *found;
       if (fetched.error_code == wire::ErrorCode::offset_out_of_range) {
         out_of_range_[partition] = cursor.next;
+      } else if (fetched.error_code == wire::ErrorCode::unknown_topic_id) {
+        fail_partition(cursor, {Errc::not_leader, "the leader does not know partition " + partition.text()});
       } else if (fetched.error_code != wire::ErrorCode::none) {
         fail_partition(cursor, leader_error("cannot read partition " + partition.text(), fetched.error_code));
       } else if (const Status delivered = deliver(partition, cursor, fetched); !delivered) {
@@ -229,7 +240,7 @@ Status RecordFetcher::reset_out_of_range() {
                "esctl: offset {} of {} is out of range, probably because records were deleted. Continuing at "
                "offset {}\n",
                cursor.next, partition.text(), offset);
-    // A partition that has become shorter belongs to a recreated topic, and may never reach the former end.
+    // A partition that has become shorter may never reach the former end.
     add(partition, offset, offset < cursor.next && cursor.end != INT64_MAX ? offset : cursor.end);
   }
   return {};

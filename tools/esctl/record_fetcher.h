@@ -70,6 +70,8 @@ class RecordFetcher {
   Isolation isolation_;
   RecordSink& sink_;
   Cursors cursors_;
+  std::map<std::string, wire::Uuid> topic_ids_;
+  std::map<wire::Uuid, std::string> topic_names_;
   std::map<std::string, LeaderLink> links_;  // by address
   PartitionOffsets out_of_range_;
   Deadline metadata_due_;

@@ -59,6 +59,18 @@ bool RecordOutput::drained() {
   return buffer_.empty() && marks_.empty();
 }
 
+bool RecordOutput::within_record() const {
+  return written_ > 0 && !std::ranges::binary_search(record_ends_, written_);
+}
+
+// A writable pipe accepts PIPE_BUF bytes without blocking. O_NONBLOCK would affect other processes too.
+std::size_t RecordOutput::write_end() const {
+  const std::size_t limit = written_ + PIPE_BUF;
+  if (!may_block_ || buffer_.size() <= limit) return buffer_.size();
+  const auto beyond = std::ranges::upper_bound(record_ends_, limit);
+  return beyond != record_ends_.begin() && beyond[-1] > written_ ? beyond[-1] : limit;
+}
+
 void RecordOutput::write_some() {
   if (closed_) return;
   pollfd output{.fd = fd_, .events = static_cast<short>(buffer_.empty() ? 0 : POLLOUT), .revents = 0};
@@ -67,10 +79,7 @@ void RecordOutput::write_some() {
     closed_ = true;
     return;
   }
-  // A writable pipe accepts PIPE_BUF bytes without blocking. O_NONBLOCK would affect other processes too.
-  const std::size_t left = buffer_.size() - written_;
-  const ssize_t count =
-      ::write(fd_, buffer_.data() + written_, may_block_ ? std::min<std::size_t>(left, PIPE_BUF) : left);
+  const ssize_t count = ::write(fd_, buffer_.data() + written_, write_end() - written_);
   if (count < 0) {
     closed_ = errno != EINTR && errno != EAGAIN;
     if (closed_ && errno != EPIPE) status_ = std::unexpected(system_error("the output cannot be written"));
@@ -80,6 +89,7 @@ void RecordOutput::write_some() {
   if (written_ < buffer_.size()) return;
   buffer_position_ += std::exchange(written_, 0);
   buffer_.clear();
+  record_ends_.clear();
   collect_marks();
 }
 

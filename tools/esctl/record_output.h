@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <vector>
 
 #include "esc/base/result.h"
 #include "topic_partition.h"
@@ -18,6 +19,10 @@ class RecordOutput {
 
   // Returns the buffer to which the caller appends.
   [[nodiscard]] std::string& buffer() { return buffer_; }
+  // Notes that the buffer ends with a complete record. Writes end at such positions where possible.
+  void end_record() { record_ends_.push_back(buffer_.size()); }
+  // Returns true if only a part of a record has been written.
+  [[nodiscard]] bool within_record() const;
   // Notes that the partition may resume at `offset` once everything appended so far has been delivered.
   void mark(const TopicPartition& partition, std::int64_t offset);
   // Returns the marks that have been delivered since the last call.
@@ -39,6 +44,7 @@ class RecordOutput {
     std::int64_t offset = 0;
   };
   void collect_marks();
+  [[nodiscard]] std::size_t write_end() const;
 
   int fd_;
   bool is_pipe_ = false;
@@ -46,8 +52,9 @@ class RecordOutput {
   bool closed_ = false;
   Status status_;
   std::string buffer_;
-  std::uint64_t buffer_position_ = 0;  // of the buffer's first byte in the output
-  std::size_t written_ = 0;            // the bytes of the buffer that have been written
+  std::uint64_t buffer_position_ = 0;     // of the buffer's first byte in the output
+  std::size_t written_ = 0;               // the bytes of the buffer that have been written
+  std::vector<std::size_t> record_ends_;  // in the buffer
   std::deque<Mark> marks_;
   PartitionOffsets delivered_;  // -1 if take_delivered() has returned the latest offset
 };

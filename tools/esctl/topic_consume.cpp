@@ -66,6 +66,7 @@ class TopicConsumer final : RecordSink {
     if (output_.buffer().size() >= kOutputBufferBytes) flush(/*drains=*/false);
     if (stopping() || (member_ && member_->assignment_changed())) return false;
     format_.append(output_.buffer(), record);
+    output_.end_record();
     ++printed_;
     return true;
   }
@@ -170,12 +171,11 @@ class TopicConsumer final : RecordSink {
 
   // Writes the buffer. With `drains`, a member also waits until the reader of a pipe has read everything.
   void flush(bool drains) {
-    while (true) {
+    while (Deadline::clock::now() < exit_due_ || output_.within_record()) {
       output_.write_some();
       if (output_.closed() || (drains ? output_.drained() : output_.buffer().empty())) return;
       if (interrupted())
         exit_due_ = std::min<Deadline>(exit_due_, Deadline::clock::now() + kOutputAfterSignal);
-      if (Deadline::clock::now() >= exit_due_) return;
       keep_membership();
     }
   }

@@ -50,6 +50,8 @@ Status produce_lines(const TopicProduceOptions& wanted, NewRecord defaults, Reco
   while (!input.ended() && !interrupted()) {
     const auto arrived = input.read(producer.empty() ? kIdleInputWaitMs : kInputPauseMs);
     if (!arrived) return stop_with(std::unexpected(arrived.error()));
+    // The same signal may have ended the writer in the middle of a line.
+    if (input.ended() && interrupted()) break;
     while (const auto line = input.next()) {
       if (producer.empty()) flush_due = Deadline::clock::now() + kLingerMax;
       defaults.line = input.line_number();

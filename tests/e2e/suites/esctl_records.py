@@ -1,5 +1,6 @@
 """`esctl topic produce` and `esctl topic consume`."""
 
+import contextlib
 import json
 import signal
 import subprocess
@@ -128,6 +129,48 @@ def slow_pipes_signals_and_closed_pipes(context: Context) -> None:
 
 
 @test()
+def a_signal_never_cuts_a_record(context: Context) -> None:
+    _, esctl = start(context)
+    line = b"x" * 999 + b"\n"
+    producer = esctl.start(*PRODUCE)
+    producer.stdin.write(line + b"incomplete")
+    eventually(lambda: esctl.run(*CONSUME).stdout == line, what="the complete line is stored")
+    producer.send_signal(signal.SIGTERM)
+    producer.stdin.close()
+    check_equal((producer.wait(), esctl.run(*CONSUME).stdout), (-signal.SIGTERM, line), "after the input ended with the signal")
+
+    esctl(*PRODUCE, stdin=line * 500)
+    consumer = esctl.start(*CONSUME)
+    read_lines(consumer, 1)
+    consumer.send_signal(signal.SIGTERM)
+    consumer.wait()
+    check_equal(consumer.stdout.read().replace(line, b""), b"", "the partial record in a full pipe")
+
+    esctl(*PRODUCE, stdin=b"y" * 500_000)
+    consumer = esctl.start(*CONSUME, "--from", "501")
+    consumer.stdout.read(1)
+    consumer.send_signal(signal.SIGTERM)
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        consumer.wait(1.5)  # longer than the command waits between two records
+    check_equal(len(consumer.stdout.read()), 500_000, "the rest of a record that is larger than the pipe")
+
+
+@test()
+def a_consumer_does_not_continue_in_a_recreated_topic(context: Context) -> None:
+    _, esctl = start(context)
+    esctl(*PRODUCE, stdin=numbered(0, 10))
+    consumer = esctl.start(*CONSUME, "--follow", "-n", "11", stderr=subprocess.PIPE)
+    read_lines(consumer, 10)
+    consumer.send_signal(signal.SIGSTOP)
+    esctl("topic", "delete", "t")
+    esctl("topic", "create", "t")
+    esctl(*PRODUCE, stdin=numbered(100, 115))
+    consumer.send_signal(signal.SIGCONT)
+    output, errors = consumer.communicate()
+    check_equal((consumer.returncode, output), (NOT_FOUND, b""), f"the exit code and output, with {errors!r}")
+
+
+@test()
 def a_member_commits_only_what_it_has_delivered(context: Context) -> None:
     _, esctl = start(context)
     esctl(*PRODUCE, stdin=numbered(0, 30_000))
@@ -203,6 +246,7 @@ def a_failover_neither_repeats_nor_reorders_records(context: Context) -> None:
     cluster = Cluster(context, groups=1)  # one node is the leader, the coordinator and the only bootstrap server
     cluster.start()
     cluster.create_topic("t", 1)
+    cluster.settle()
     leader = cluster[cluster.leaders("t")[0]]
     esctl, anywhere = Esctl(context, "-b", leader.bootstrap), Esctl(context, "-b", cluster.bootstrap)
     producer, consumer = esctl.start(*PRODUCE), esctl.start(*CONSUME, "-g", "g", "--follow", "-n", "30000")
