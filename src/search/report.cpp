@@ -14,6 +14,10 @@ namespace {
 
 // Every unquoted word could be a field name. Looking for it in all records would slow down ordinary searches.
 constexpr std::int64_t kRecordsSampledForFields = 1'000;
+constexpr const char* kSkippedMessage =
+    "The search skipped records that are too large for this filter. Simplify the filter: shorten its "
+    "patterns, "
+    "or use fewer terms.";
 
 }  // namespace
 
@@ -28,6 +32,7 @@ SearchReport::SearchReport(const std::optional<Condition>& where) {
 void SearchReport::add(DecodedRecord& record, bool matched) {
   ++scanned_;
   matched_ = matched_ || matched;
+  skipped_ = skipped_ || record.over_work_limit();
   std::erase_if(missing_, [&](std::size_t index) {
     const FilterField& field = expression_->fields[index];
     return (matched && field.may_be_text) || field.occurs_in(record);
@@ -58,6 +63,7 @@ std::vector<std::string> SearchReport::ambiguities() const {
 
 std::string SearchReport::filter_error() const {
   if (matched_ || scanned_ == 0) return {};
+  if (skipped_) return kSkippedMessage;
   if (!missing_.empty()) {
     const FilterField& field = expression_->fields[missing_.front()];
     std::string hint = missing_field_hint(field.source);
@@ -75,6 +81,7 @@ json::Json SearchReport::to_json() const {
   const auto add_once = [](std::vector<std::string>& list, std::string_view text) {
     if (!text.empty() && std::ranges::find(list, text) == list.end()) list.emplace_back(text);
   };
+  if (skipped_) add_once(hints, kSkippedMessage);
   if (scanned_ > 0 && expression_) {
     for (const std::size_t index : missing_) {
       add_once(fields, expression_->fields[index].source);

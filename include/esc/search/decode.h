@@ -65,6 +65,10 @@ class Payload {
   // These functions return false if the payload has not been decoded.
   [[nodiscard]] bool was_partial() const { return decoded_ && decoded_->partial != Partial::no; }
   [[nodiscard]] bool was_binary() const { return decoded_ && decoded_->format == Format::binary; }
+  // Returns the size of the converted content, or 0 if there is none so far.
+  [[nodiscard]] std::size_t decoded_size() const {
+    return decoded_ && decoded_->content ? decoded_->content->size() : 0;
+  }
 
  private:
   async_client::RecordView::Bytes bytes_;
@@ -81,13 +85,22 @@ class DecodedRecord {
   // Returns the header values in the order of `view.headers`. They share one decompression limit.
   [[nodiscard]] std::vector<Payload>& headers();
   [[nodiscard]] bool was_partial() const;
+  [[nodiscard]] std::size_t decoded_size() const;
+
+  // The HTTP thread cannot serve other requests within one record, so a filter's work is limited. One unit is
+  // the scan of one byte.
+  void add_work(std::uint64_t units) { work_ += units; }
+  [[nodiscard]] bool over_work_limit() const { return work_ > kWorkMax; }
 
   const async_client::RecordView& view;
   Payload key;
   Payload value;
 
  private:
+  static constexpr std::uint64_t kWorkMax = 600'000'000;
+
   std::vector<Payload> headers_;
+  std::uint64_t work_ = 0;
 };
 
 }  // namespace esc::search

@@ -43,6 +43,7 @@ class SearchReport {
   std::int64_t undecoded_ = 0;
   std::int64_t scanned_ = 0;
   bool matched_ = false;
+  bool skipped_ = false;  // a record has exceeded the work limit
 };
 
 }  // namespace esc::search

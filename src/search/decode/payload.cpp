@@ -58,6 +58,12 @@ std::vector<Payload>& DecodedRecord::headers() {
   return headers_;
 }
 
+std::size_t DecodedRecord::decoded_size() const {
+  std::size_t size = key.decoded_size() + value.decoded_size();
+  for (const Payload& header : headers_) size += header.decoded_size();
+  return size;
+}
+
 bool DecodedRecord::was_partial() const {
   return key.was_partial() || value.was_partial() || std::ranges::any_of(headers_, &Payload::was_partial);
 }

@@ -53,16 +53,16 @@ std::int64_t size_of_json(std::string_view json) {
 // Evaluates one node that applies to a field.
 class FieldTest {
  public:
-  FieldTest(const Expression& expression, const FilterNode& node)
-      : nodes_(expression.nodes), node_(node), field_(expression.fields[node.field]) {}
+  FieldTest(const Expression& expression, const FilterNode& node, DecodedRecord& record)
+      : nodes_(expression.nodes), node_(node), field_(expression.fields[node.field]), record_(record) {}
 
-  [[nodiscard]] bool holds(DecodedRecord& record) const {
+  [[nodiscard]] bool holds() const {
     using enum FilterField::Attribute;
-    const async_client::RecordView& view = record.view;
+    const async_client::RecordView& view = record_.view;
     switch (field_.attribute) {
-      case value: return test_payload(record.value);
-      case key: return test_payload(record.key);
-      case header: return test_headers(record);
+      case value: return test_payload(record_.value);
+      case key: return test_payload(record_.key);
+      case header: return test_headers();
       case partition: return test_text(std::to_string(view.partition));
       case offset: return test_text(std::to_string(view.offset));
       case time: return test_text(std::to_string(view.timestamp));
@@ -75,12 +75,12 @@ class FieldTest {
  private:
   [[nodiscard]] bool wants_null() const { return node_.op == Operator::is_null; }
 
-  [[nodiscard]] bool test_headers(DecodedRecord& record) const {
+  [[nodiscard]] bool test_headers() const {
     bool found = false;
-    for (std::size_t i = 0; i < record.view.headers.size(); ++i) {
-      const auto& [name, bytes] = record.view.headers[i];
+    for (std::size_t i = 0; i < record_.view.headers.size(); ++i) {
+      const auto& [name, bytes] = record_.view.headers[i];
       if (name != field_.header || !bytes) continue;
-      if (test_payload(record.headers()[i])) return true;
+      if (test_payload(record_.headers()[i])) return true;
       found = true;
     }
     return wants_null() && !found;
@@ -135,14 +135,23 @@ class FieldTest {
       case Operator::is_null: return false;
       case Operator::exists: return true;
       case Operator::range: return within(node_.left) && within(node_.right);
-      case Operator::matches: return RE2::PartialMatch(re2_piece(text), *node_.regex);
+      case Operator::matches: return test_pattern(text);
       default: return any_literal(node_, op);
     }
+  }
+
+  // RE2 cannot be interrupted, so the work of its worst case is counted in advance.
+  [[nodiscard]] bool test_pattern(std::string_view text) const {
+    constexpr std::uint64_t kWorkPerInstruction = 4;
+    record_.add_work(kWorkPerInstruction * text.size() *
+                     static_cast<std::uint64_t>(node_.regex->ProgramSize()));
+    return !record_.over_work_limit() && RE2::PartialMatch(re2_piece(text), *node_.regex);
   }
 
   const std::vector<FilterNode>& nodes_;
   const FilterNode& node_;
   const FilterField& field_;
+  DecodedRecord& record_;
 };
 
 }  // namespace
@@ -153,9 +162,12 @@ bool Expression::holds(std::size_t index, DecodedRecord& record) const {
     case Operator::both: return holds(node.left, record) && holds(node.right, record);
     case Operator::either: return holds(node.left, record) || holds(node.right, record);
     case Operator::opposite: return !holds(node.left, record);
-    case Operator::has_text: return node.text.occurs_in(record);
-    default: return FieldTest(*this, node).holds(record);
+    default: break;
   }
+  // A small record can decompress to megabytes, which each term may scan again.
+  record.add_work(record.decoded_size());
+  if (record.over_work_limit()) return false;
+  return node.op == Operator::has_text ? node.text.occurs_in(record) : FieldTest(*this, node, record).holds();
 }
 
 std::optional<double> number_in(std::string_view text) {
@@ -177,7 +189,7 @@ bool FilterField::occurs_in(DecodedRecord& record) const {
 }
 
 bool Condition::holds(DecodedRecord& record) const {
-  return expression_->holds(expression_->root, record);
+  return expression_->holds(expression_->root, record) && !record.over_work_limit();
 }
 
 }  // namespace esc::search

@@ -7,7 +7,7 @@ from typing import Any
 from urllib.parse import urlencode
 
 from harness.cases import Context, check, check_equal, test
-from harness.cluster import Cluster
+from harness.cluster import STEADY, Cluster
 from harness.web import Web, web_port
 from suites.rest import ADMIN
 
@@ -16,7 +16,7 @@ SCHEMA = b"\0\0\0\0\7"
 
 
 def node_with(context: Context, values: list[bytes]) -> Web:
-    cluster = Cluster(context, nodes=1, tuning=ADMIN).start()
+    cluster = Cluster(context, nodes=1, tuning=ADMIN + STEADY).start()
     cluster.create_topic("t", 1)
     cluster.produce("t", 0, values)
     return Web(web_port(cluster.nodes[0]))
@@ -68,3 +68,15 @@ def the_filter_of_a_click_matches_its_record(context: Context) -> None:
     for index, click in enumerate(clicks):
         found = [offset % 3 for offset in search(web, where=click["filter"])[0] if offset // 3 == index]
         check_equal(found, [0, 1], click["filter"])
+
+
+@test()
+def a_record_that_needs_too_much_work_is_skipped_and_reported(context: Context) -> None:
+    web = node_with(context, [gzip.compress(b"".join(b"%1000d" % number for number in range(4000)) + b"end", 1), b"small"])
+    for where in ("@value like '%end'", " || ".join(["absent"] * 50 + ["end"])):
+        offsets, report = search(web, where=where)
+        check_equal((offsets, report["hints"]), ([0], []), f"an ordinary filter on 4 MB: {where}")
+    for where in ("@value matches /a[ab]{990}c/", " || ".join(['"absent"'] * 200)):
+        check("Simplify the filter" in search(web, where=where)[1]["filter_error"], f"the error for {where}")
+        offsets, report = search(web, where=f"not ({where})")
+        check(offsets == [1] and "Simplify the filter" in report["hints"][0], f"the opposite of {where}: {offsets}, {report}")
