@@ -15,6 +15,7 @@ using Response = wire::DescribeTopicPartitionsResponse;
 
 // The cache lifetime per partition. Large lists are refreshed less often, to limit the load on brokers.
 constexpr Nanos kAgeOfEach = 100 * kMicrosecond;
+constexpr auto kRefreshWaitMax = std::chrono::seconds(2);
 
 void add(const Response::Topic& topic, TopicRow& row) {
   row.internal = topic.is_internal;
@@ -83,13 +84,33 @@ bool TopicDirectory::fresh(Nanos age_max) const {
 
 Task<Outcome<std::shared_ptr<const TopicRows>>> TopicDirectory::topics(Nanos age_max) {
   const auto asked = std::chrono::steady_clock::now();
-  const auto enough = [&] { return fresh(age_max) || (last_ != nullptr && last_->at >= asked); };
+  const auto enough = [&] {
+    return fresh(age_max) || failed_at_ > asked || (last_ != nullptr && last_->at >= asked);
+  };
   while (asking_ && !enough()) co_await kafka_.pause(async::kOthersPause);
-  if (enough()) co_return last_;
-  const async::Busy busy(asking_);
-  auto found = co_await ask();
-  if (found) last_ = std::move(*found);
-  if (last_ == nullptr) co_return std::unexpected(std::move(found.error()));
+  if (!enough()) {
+    const async::Busy busy(asking_);
+    auto found = co_await ask();
+    if (found) {
+      last_ = std::move(*found);
+    } else {
+      failure_ = std::move(found);
+      failed_at_ = std::chrono::steady_clock::now();
+    }
+  }
+  if (last_ == nullptr) co_return failure_;
+  co_return last_;
+}
+
+Task<void> TopicDirectory::refresh(Nanos age_max) {
+  background_began_ = std::chrono::steady_clock::now();
+  (void)co_await topics(age_max);
+}
+
+Task<std::shared_ptr<const TopicRows>> TopicDirectory::available_topics(Nanos age_max) {
+  if (background_.count() == 0 && !fresh(age_max)) background_.run(refresh(age_max));
+  while (background_.count() > 0 && std::chrono::steady_clock::now() < background_began_ + kRefreshWaitMax)
+    co_await kafka_.pause(async::kOthersPause);
   co_return last_;
 }
 

@@ -65,15 +65,23 @@ class TopicDirectory {
   // Returns the cached list, and first refreshes it if it is older than `age_max`. An older list may be
   // returned if the cluster has very many partitions or does not respond.
   [[nodiscard]] Task<Outcome<std::shared_ptr<const TopicRows>>> topics(Nanos age_max);
+  // Works like topics(), but leaves a slow refresh to the background. Returns null if there is no list yet.
+  [[nodiscard]] Task<std::shared_ptr<const TopicRows>> available_topics(Nanos age_max);
 
  private:
   [[nodiscard]] bool fresh(Nanos age_max) const;
   [[nodiscard]] Task<Outcome<std::shared_ptr<const TopicRows>>> ask();
+  [[nodiscard]] Task<void> refresh(Nanos age_max);
 
   Kafka& kafka_;
   const Changes& changes_;
   std::shared_ptr<const TopicRows> last_;
+  // Requests that have waited for a failed refresh share its error, instead of timing out one after another.
+  Outcome<std::shared_ptr<const TopicRows>> failure_;
+  std::chrono::steady_clock::time_point failed_at_;
   bool asking_ = false;
+  std::chrono::steady_clock::time_point background_began_;
+  async::Tasks background_;
 };
 
 }  // namespace esc::async_client

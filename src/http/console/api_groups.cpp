@@ -62,12 +62,16 @@ Json topics_of(const wire::GroupLagResponse& lag) {
 
 // Adds the partitions of the requested page, and the totals over all partitions.
 void add_partitions(Json& json, const wire::GroupLagResponse& lag, const async_client::DescribedGroup& group,
-                    const Page& page) {
+                    const Page& page, const RowOrder& order) {
+  std::vector<Lag> rows(lag.partitions.begin(), lag.partitions.end());
+  if (order.by == "topic" && order.falls) std::ranges::reverse(rows);
+  if (order.by == "partition") order.sort(rows, &Lag::partition_index);
+  if (order.by.starts_with("lag")) order.sort(rows, order.by == "lag_ms" ? &Lag::lag_ms : &Lag::lag_events);
   std::set<std::string_view> topics;
   std::int64_t committed = 0;
   std::int64_t row = 0;
   Json list = Json::array();
-  for (const Lag& one : lag.partitions) {
+  for (const Lag& one : rows) {
     topics.insert(one.topic);
     committed += std::max<std::int64_t>(one.committed_offset, 0);
     if (!page.has(row++)) continue;
@@ -87,10 +91,14 @@ void add_partitions(Json& json, const wire::GroupLagResponse& lag, const async_c
 }
 
 double sort_key_of(const std::map<std::string, monitor::ConsumerGroupFacts>& measured,
-                   const async_client::ListedGroup& group, std::string_view by) {
+                   const async_client::ListedGroup& group, std::string_view by, const std::string& topic) {
   const auto known = measured.find(group.id);
   if (known == measured.end()) return -1;
-  return static_cast<double>(by == "lag_events" ? known->second.lag_events : known->second.lag_ms);
+  const auto key = [by](const auto& lag) {
+    return static_cast<double>(by == "lag_events" ? lag.lag_events : lag.lag_ms);
+  };
+  const auto one = known->second.topics.find(topic);
+  return one != known->second.topics.end() ? key(one->second) : key(known->second);
 }
 
 Task<HandlerResult> groups_page(Call& call) {
@@ -119,8 +127,9 @@ Task<HandlerResult> groups_page(Call& call) {
   if (order.by == "state") order.sort(all, &async_client::ListedGroup::state);
   if (order.by.starts_with("lag")) {
     const auto measured = survey.groups(*permissions);
-    order.sort(
-        all, [&](const async_client::ListedGroup& group) { return sort_key_of(measured, group, order.by); });
+    order.sort(all, [&](const async_client::ListedGroup& group) {
+      return sort_key_of(measured, group, order.by, topic);
+    });
   }
   Json list = Json::array();
   for (const async_client::ListedGroup* group : page.of(all, &async_client::ListedGroup::id)) {
@@ -147,8 +156,10 @@ Task<HandlerResult> groups_page(Call& call) {
 }
 
 Task<HandlerResult> group_page(Call& call) {
-  const auto page = Page::wanted(call);
-  if (!page) co_return std::unexpected(page.error());
+  Fields query(call.query);
+  const Page page = Page::in(query);
+  const RowOrder order = RowOrder::in(query, {"topic", "partition", "lag_events", "lag_ms"});
+  if (const auto read = query.check(); !read) co_return std::unexpected(read.error());
   const auto lag = co_await async_client::lag_of(call.kafka, call.parts[0]);
   if (!lag) co_return std::unexpected(lag.error());
   const auto group = co_await async_client::describe_group(call.kafka, call.parts[0]);
@@ -177,7 +188,7 @@ Task<HandlerResult> group_page(Call& call) {
                                {"host", member.host},
                                {"partitions", partitions}});
   }
-  add_partitions(json, lag->message, *group, *page);
+  add_partitions(json, lag->message, *group, page, order);
   co_return json_response(json);
 }
 

@@ -21,11 +21,12 @@ void add_load(Json& state, const monitor::LoadMeter& load) {
 }
 
 Task<Json> state_of(Call& call) {
+  // A node without a quorum cannot list topics, but must still report the state.
+  const auto topics = co_await call.services.catalog.available_topics(kTopicsAgeMax);
   Json state = co_await call.services.state.newest();
-  const auto topics = co_await call.services.catalog.topics(kTopicsAgeMax);
-  state["topics"] = topics ? Json((*topics)->rows.size()) : Json(nullptr);
-  state["internal_topics"] = json::or_null(topics ? (*topics)->internal_topics : -1);
-  state["internal_partitions"] = json::or_null(topics ? (*topics)->internal_partitions : -1);
+  state["topics"] = topics ? Json(topics->rows.size()) : Json(nullptr);
+  state["internal_topics"] = json::or_null(topics ? topics->internal_topics : -1);
+  state["internal_partitions"] = json::or_null(topics ? topics->internal_partitions : -1);
   add_load(state, call.services.shared_services.survey.load());
   state["kafka"] = call.services.options.kafka_address();
   state["may_change"] = call.services.options.access.changes;

@@ -36,11 +36,11 @@ Task<HandlerResult> ResponseCache::respond(Call& call, Task<HandlerResult> (*mak
   const async::Busy busy(kept->making);
   const auto began = Clock::now();
   HandlerResult answer = co_await make(call);
-  if (answer) {
-    kept->answer = *answer;
-    kept->asked = began;
-    kept->age_max = std::clamp<Clock::duration>((Clock::now() - began) * kRests, kAgeMin, kAgeMax);
-  }
+  kept->answer = answer;
+  kept->asked = began;
+  // An error is not cached, but waiting requests share it. Otherwise they would time out one after another.
+  kept->age_max = answer ? std::clamp<Clock::duration>((Clock::now() - began) * kRests, kAgeMin, kAgeMax)
+                         : Clock::duration::zero();
   co_return std::move(answer);
 }
 

@@ -24,7 +24,7 @@ class ResponseCache {
  private:
   using Clock = std::chrono::steady_clock;
   struct Kept {
-    std::optional<ops::HttpResponse> answer;
+    std::optional<HandlerResult> answer;
     Clock::time_point asked;  // when the handler began to build `answer`
     Clock::duration age_max{};
     bool making = false;  // true while one request builds the response; identical requests wait for it

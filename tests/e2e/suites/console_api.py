@@ -3,11 +3,13 @@
 import json
 import re
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from urllib.parse import urlencode
 
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import SECRET, STEADY, TUNING, Cluster
+from harness.esctl import Esctl
 from harness.protocol import RawClient
 from harness.transactions import Transactor
 from harness.web import Web, path, web_port
@@ -190,6 +192,41 @@ def any_node_has_the_history_of_all_also_of_one_that_is_gone(context: Context) -
     marks = again.get("/api/history")["marks"]
     check("election" in [mark["kind"] for mark in marks], f"no election in {marks}")
     check_equal([mark["at"] for mark in marks], sorted(mark["at"] for mark in marks), "the order of the marks")
+
+
+@test(timeout=240)
+def the_state_does_not_wait_for_topics_on_a_node_that_starts_without_a_quorum(context: Context) -> None:
+    cluster, _ = start(context)
+    cluster.stop_all()
+    web = Web(web_port(cluster[1].start()))
+
+    def state_comes_first() -> Any:
+        with ThreadPoolExecutor() as pool:
+            topics = pool.submit(web.ask, "GET", "/api/topics")
+            states = [web.get("/api/state") for _ in range(2)]
+            return not topics.done() and states[-1]
+
+    state = eventually(state_comes_first, 60, what="two states arrive before the topic list times out")
+    check_equal((state["level"], state["topics"]), ("bad", None), "the health and the number of topics")
+
+
+@test(timeout=180)
+def lag_is_sorted_for_the_selected_topic_and_across_pages(context: Context) -> None:
+    cluster = Cluster(context, nodes=1, tuning=ADMIN + STEADY).start()
+    web, esctl = Web(web_port(cluster[1])), Esctl(context, "-b", cluster.bootstrap)
+    for topic, records in (("orders", 5), ("views", 50)):
+        cluster.create_topic(topic, 3)
+        cluster.produce(topic, 1, [b"v"] * records)
+    for group, topic, position in (("a", "orders", "latest"), ("a", "views", "earliest"), ("b", "orders", "earliest")):
+        esctl("group", "reset", group, "--topic", topic, "--to", position, "--create", "--execute")
+    first = web.get("/api/groups/a?sort=-lag_events&limit=1")["partitions"]
+    check_equal([(row["topic"], row["partition"], row["lag_events"]) for row in first], [("views", 1, 50)], "the first page")
+
+    def order(parameters: str) -> list[str]:
+        return [row["group"] for row in web.get(f"/api/groups?{parameters}")["groups"]]
+
+    eventually(lambda: order("sort=lag_events") == order("sort=-lag_events&topic=orders") == ["b", "a"], 90,
+               what="b has the lowest total lag, and the highest lag on orders")
 
 
 @test(timeout=180)
