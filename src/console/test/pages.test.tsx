@@ -11,6 +11,7 @@ import type { ClusterState } from '../src/cluster/api'
 import { ConnectionContext } from '../src/cluster/context'
 import { MISSING } from '../src/lib/format'
 import type { NodeDetails } from '../src/nodes/api'
+import { ClusterLog } from '../src/nodes/ClusterLog'
 import { Details } from '../src/nodes/DetailsTab'
 import { AttentionList, NextSteps } from '../src/overview/AttentionList'
 import { OverviewPage } from '../src/overview/OverviewPage'
@@ -60,6 +61,7 @@ test('an ACL that esctl cannot name gets no command that would remove another on
   const command = (overrides: Partial<AclRow>) => aclCommand('remove', { ...acl, ...overrides })
   equal(command({})?.join(' '), 'acl remove ann two-phase-commit --transactional-id t --host 10.0.0.0/8')
   equal(command({ resource_type: 'USER' }), undefined)
+  equal(command({ pattern_type: 'LITERAL', resource_name: 'team-*' }), undefined)
   equal(command({ principal: 'Role:ann' }), undefined)
   equal(command({ principal: 'User:-ann' })?.[2], 'User:-ann')
   equal(command({ principal: 'Group:ann' })?.[2], 'Group:ann')
@@ -118,4 +120,19 @@ test('a node page explains why a list is missing', () => {
   shows(<Details node={node} tab="configuration" />, 'runs release 0.2.0')
   shows(<Details node={{ ...node, data_cores: null }} tab="cores" />, 'does not respond')
   shows(<Details node={{ ...node, denied: ['clients'] }} tab="clients" />, 'Alter permission')
+})
+
+test('the cluster log adds the changes that only the history has seen', () => {
+  const log = [{ at: 900_000, text: 'Node 3 is up again' }, { at: 1000, text: 'Node 1 is up again' }]
+  const marks = [{ at: 500_000, text: 'Node 2 became unreachable' }, { at: 903_000, text: 'Node 3 is up again' }]
+  const html = renderToStaticMarkup(<ClusterLog state={{ log } as ClusterState} history={{ marks } as History} />)
+  equal(html.match(/Node \d/g)?.join(), 'Node 3,Node 2,Node 1')
+})
+
+test('a table does not offer to sort one page of several', () => {
+  const view = { filter: '', offset: 0, sort: '', setFilter() {}, setOffset() {}, setSort() {} }
+  const sortable: Column<number>[] = [{ title: 'Size', sort: (row) => row, cell: (row) => row }]
+  const header = (total: number) => renderToStaticMarkup(<Table label="t" columns={sortable} rows={[1, 2]} rowKey={(row) => row} empty="" server={{ view, total }} />).split('<tbody')[0]
+  equal(header(2)?.includes('<button'), true)
+  equal(header(500)?.includes('<button'), false)
 })

@@ -85,3 +85,9 @@ test('a copy omits the event id and preserves a tombstone', () => {
   deepEqual(draft, { ...EMPTY_DRAFT, encoding: 'base64', key: 'Nw==', value: '', tombstone: true, headers: 'raw=//4=' })
   deepEqual(produceBody(draft), { key: { type: 'BINARY', data: 'Nw==' }, value: null, headers: [{ name: 'raw', value: '//4=' }] })
 })
+
+test('a copy and its command keep unusual headers', () => {
+  const draft = draftOf({ ...record(0, 1), headers: [{ name: 'stack', value: { text: 'a\nb', size: 3 } }] })
+  deepEqual(produceBody(draft), { key: null, value: { type: 'BINARY', data: 'dg==' }, headers: [{ name: 'stack', value: 'YQpi' }] })
+  deepEqual(produceCommand('t', { ...EMPTY_DRAFT, headers: 'trace:abc' }).slice(0, 2), ['topic', 'send'])
+})

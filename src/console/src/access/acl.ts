@@ -45,6 +45,7 @@ export function aclArguments(verb: string, principal: string, operations: string
 export function aclCommand(verb: 'allow' | 'remove', row: AclRow): string[] | undefined {
   const option = OPTIONS[row.resource_type]
   if (!/^(User|Group):/.test(row.principal) || (!option && row.resource_type !== 'CLUSTER')) return undefined
+  if (row.pattern_type === 'LITERAL' && /.\*$/.test(row.resource_name)) return undefined // esctl would read the name as a prefix
   const resource = option ? [option, pattern(row)] : ['--cluster']
   const host = row.host === '*' ? [] : ['--host', row.host]
   return aclArguments(verb, principalName(row), row.operations.map(operationName).join(','), [...resource, ...host])

@@ -8,7 +8,7 @@ import { DialogButton, FormDialog } from '../ui/Dialog'
 import { Field } from '../ui/Field'
 import { Menu } from '../ui/Menu'
 import { Notice } from '../ui/Status'
-import type { Group, GroupPartition } from './api'
+import { setMuted, type Group, type GroupPartition } from './api'
 import { ACTIVE, ResetOffsets, SkipRecord } from './ResetOffsets'
 
 interface Props {
@@ -18,7 +18,7 @@ interface Props {
 
 export function MuteButton({ group: { group, muted }, onChange }: Props) {
   const verb = muted ? 'Unmute' : 'Mute'
-  const save = () => request(`/api/groups/${segment(group)}`, 'PATCH', { muted: !muted }).then(onChange)
+  const save = () => setMuted(group, !muted).then(onChange)
   return (
     <DialogButton label={verb} icon={muted ? Bell : BellOff}>
       <FormDialog title={`${verb} consumer group ${group}`} command={undefined} onSubmit={save}>

@@ -58,12 +58,12 @@ function assignedMember({ member }: GroupPartition) {
 }
 
 const partitionColumns: Column<GroupPartition>[] = [
-  { title: 'Topic', sort: (row) => row.topic, cell: topicLink },
-  { title: 'Partition', kind: 'numeric', sort: (row) => row.partition, cell: (row) => row.partition },
+  { title: 'Topic', sort: 'topic', cell: topicLink },
+  { title: 'Partition', kind: 'numeric', sort: 'partition', cell: (row) => row.partition },
   { title: 'Committed offset', kind: 'numeric', cell: committedOffset },
   { title: 'End offset', kind: 'numeric', cell: (row) => count(row.end) },
-  { title: 'Lag (records)', kind: 'numeric', sort: (row) => row.lag_events ?? -1, cell: (row) => count(row.lag_events) },
-  { title: 'Lag (time)', kind: 'numeric', sort: (row) => row.lag_ms ?? -1, cell: (row) => duration(row.lag_ms || null) },
+  { title: 'Lag (records)', kind: 'numeric', sort: 'lag_events', cell: (row) => count(row.lag_events) },
+  { title: 'Lag (time)', kind: 'numeric', sort: 'lag_ms', cell: (row) => duration(row.lag_ms || null) },
   { title: 'Member', kind: 'long', cell: assignedMember },
 ]
 
@@ -111,8 +111,8 @@ function Problem({ group, stalled, onChange }: { group: Group; stalled: boolean;
 
 export function GroupPage({ name }: { name: string }) {
   const { mayChange } = useCluster()
-  const view = useListView()
-  const resource = usePolled<Group>(`/api/groups/${segment(name)}?${query({ offset: view.offset, limit: PAGE_SIZE })}`)
+  const view = useListView('topic')
+  const resource = usePolled<Group>(`/api/groups/${segment(name)}?${query({ sort: view.sort, offset: view.offset, limit: PAGE_SIZE })}`)
   const { value } = resource
   const stalled = useStalled(value) && value?.level === 'ok'
   const level = stalled ? 'warn' : (value?.level ?? 'ok')

@@ -1,4 +1,5 @@
 import type { Level } from '../cluster/api'
+import { request, segment } from '../lib/http'
 
 export interface GroupRow {
   group: string
@@ -48,3 +49,5 @@ export interface Reset {
   executed: boolean
   partitions: { partition: number; from: number | null; to: number }[]
 }
+
+export const setMuted = (group: string, muted: boolean) => request(`/api/groups/${segment(group)}`, 'PATCH', { muted })

@@ -7,11 +7,12 @@ import { Empty } from '../ui/States'
 const ENTRIES = 10
 const OVERLAP_MS = 10_000 // the log and the history notice the same change at different times
 
-// The node writes its log only while a client requests the state, so the history's marks supply the earlier changes.
+const subject = (text: string) => text.replace(/ \(previous leader.*/, '')
+
+// The node writes its log only while a client requests the state, so the history's marks supply the other changes.
 export function ClusterLog({ state: { log }, history }: { state: ClusterState; history: History | undefined }) {
-  const logStart = Math.min(...log.map(({ at }) => at))
-  const earlier = history?.marks.filter(({ at }) => at < logStart - OVERLAP_MS).reverse() ?? []
-  const entries = [...log, ...earlier].slice(0, ENTRIES)
+  const missed = history?.marks.filter((mark) => !log.some(({ at, text }) => subject(text) === subject(mark.text) && Math.abs(at - mark.at) <= OVERLAP_MS)) ?? []
+  const entries = [...log, ...missed].sort((a, b) => b.at - a.at).slice(0, ENTRIES)
   return (
     <Panel title="Recent cluster changes">
       {entries.length === 0 ? (

@@ -1,9 +1,10 @@
 import { createContext, useContext } from 'react'
 
 import { useCluster } from '../cluster/context'
+import { setMuted } from '../groups/api'
 import { count } from '../lib/format'
 import { useAction } from '../lib/hooks'
-import { HttpError, request, segment } from '../lib/http'
+import { HttpError } from '../lib/http'
 import { Button } from '../ui/Button'
 import { ErrorNotice } from '../ui/Status'
 
@@ -21,7 +22,7 @@ export function MuteButton({ groups, muted }: { groups: string[]; muted: boolean
     let failure = ''
     for (const group of groups) {
       try {
-        await request(`/api/groups/${segment(group)}`, 'PATCH', { muted: !muted })
+        await setMuted(group, !muted)
         changed = true
       } catch (cause) {
         failure ||= (cause as Error).message

@@ -59,13 +59,16 @@ export function produceCommand(topic: string, draft: Draft): string[] {
   for (const { name, value } of headersOf(draft)) words.push('--header', value ? `${name}=${written(value)}` : name)
   if (draft.partition) words.push('--partition', draft.partition)
   if (!plain) words.push('--base64')
-  return ['topic', 'produce', ...named(topic, ...words)]
+  const splitAtColon = headersOf(draft).some(({ name, value }) => !value && name.includes(':')) // by produce, but not by send
+  return ['topic', splitAtColon ? 'send' : 'produce', ...named(topic, ...words)]
 }
 
 // Copies a record without its event id, because a topic with deduplication would discard the copy.
 export function draftOf({ key, value, headers }: KafkaRecord): Draft {
   const kept = headers.filter((header) => header.name !== 'event-id')
-  const isText = [key, value, ...kept.map((header) => header.value)].every((bytes) => bytes === null || bytes.text !== undefined)
+  // The form would change line breaks: a key or a header has one line, and a text area removes carriage returns.
+  const fits = (bytes: Bytes | null, breaks: RegExp) => bytes === null || (bytes.text !== undefined && !breaks.test(bytes.text))
+  const isText = fits(value, /\r/) && [key, ...kept.map((header) => header.value)].every((bytes) => fits(bytes, /[\r\n]/))
   const text = (bytes: Bytes | null) => (bytes === null ? '' : isText ? (bytes.text ?? '') : base64Of(bytesOf(bytes)))
   return {
     ...EMPTY_DRAFT,

@@ -95,7 +95,9 @@ function SortSelect<Row>({ columns, sort, setSort }: SortProps<Row>) {
 }
 
 // A sortable, paged table. The explicit roles preserve its semantics in the stacked layout.
-export function Table<Row>({ label, columns, rows, rowKey, empty, server }: TableProps<Row>) {
+export function Table<Row>({ label, columns: given, rows, rowKey, empty, server }: TableProps<Row>) {
+  // Only the server can sort rows that span several of its pages.
+  const columns: Column<Row>[] = server && server.total > PAGE_SIZE ? given.map(({ sort, ...rest }) => (typeof sort === 'string' ? { ...rest, sort } : rest)) : given
   const [localOffset, setLocalOffset] = useState(0)
   const [localSort, setLocalSort] = useState('')
   const [element, setElement] = useState<HTMLElement | null>(null)
