@@ -57,7 +57,8 @@ def the_sentence_tells_of_a_killed_leader_and_of_its_return(context: Context) ->
         picture(context, opened, "node-2-is-gone")
         cluster[2].start()
         opened.get_by_text("Healthy. 3 of 3 nodes are up; the cluster tolerates one failure.").wait_for()
-        opened.get_by_role("region", name="Recent cluster changes").get_by_text("Node 2 is up again").wait_for()
+        changes = opened.get_by_role("region", name="Recent cluster changes")
+        changes.get_by_text(re.compile("Node 2 (is up again|became unreachable)")).first.filter(has_text="is up again").wait_for()
         for number in (2, 3):
             cluster[number].kill()
         opened.locator(".stat", has_text="Partitions").get_by_text("Unknown").wait_for()
@@ -419,6 +420,7 @@ def a_group_is_reset_after_a_preview_and_a_topic_deleted_after_its_name(context:
         check_equal(web.get("/api/groups/billing")["partitions"][0]["committed"], 7, "a preview changes nothing")
         dialog.get_by_role("button", name="Reset offsets").click()
         eventually(lambda: web.get("/api/groups/billing")["partitions"][0]["committed"] == 0, what="the group begins anew")
+        opened.locator("dialog").wait_for(state="detached")
         opened.get_by_role("button", name="Reset offsets").click()
         dialog.get_by_role("cell").first.wait_for()
         check_equal(dialog.get_by_role("cell").all_inner_texts(), ["0", "0", "0", "No change"], "where it is since the reset")

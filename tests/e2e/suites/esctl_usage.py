@@ -164,6 +164,7 @@ def a_suggestion_never_turns_a_read_into_a_change(context: Context) -> None:
 def lists_wait_for_the_successor_of_a_dead_coordinator(context: Context) -> None:
     cluster = Cluster(context, groups=1).start()
     cluster.create_topic("t", 1)
+    cluster.settle()
     esctl = Esctl(context, "-b", cluster.bootstrap)
     Transactor(cluster, "writer").init()
     esctl("group", "reset", "g", "--topic", "t", "--to", "0", "--create", "--execute")
