@@ -15,7 +15,8 @@ namespace esc {
 [[nodiscard]] std::optional<std::int64_t> parse_amount(std::string_view text);
 
 // Parses a time into milliseconds since 1970, or returns nullopt. Accepts "2026-03-01", "2026-03-01 14:30",
-// "2026-03-01T14:30:05Z", or a duration before `now_ms` such as "2h". A time without Z is local time.
+// "2026-03-01T14:30:05Z", or a duration before `now_ms` such as "2h". A time without Z or a UTC offset is
+// local time.
 [[nodiscard]] std::optional<std::int64_t> parse_moment(std::string_view text, std::int64_t now_ms);
 
 // Converts a topic setting with a unit to the number that the server expects. "7d" becomes 604800000 for a
