@@ -16,8 +16,7 @@ namespace {
 constexpr std::int64_t kRecordsSampledForFields = 1'000;
 constexpr const char* kSkippedMessage =
     "The search skipped records that are too large for this filter. Simplify the filter: shorten its "
-    "patterns, "
-    "or use fewer terms.";
+    "patterns, or use fewer terms.";
 
 }  // namespace
 
