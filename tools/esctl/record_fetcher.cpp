@@ -74,11 +74,11 @@ Status RecordFetcher::find_missing_leaders() {
   if (!leaders) return std::unexpected(leaders.error());
   metadata_due_ = Deadline::clock::now() + kMetadataPause;
   for (const auto& [name, topic] : *leaders) {
-    if (topic_ids_.try_emplace(name, topic.id).first->second != topic.id)
+    if (topic_ids_.try_emplace(name, topic.topic_id).first->second != topic.topic_id)
       return fail(
           Errc::not_found,
           fmt::format("topic {} was deleted and created again. Run the command again to read it", name));
-    topic_names_[topic.id] = name;
+    topic_names_[topic.topic_id] = name;
   }
   for (const TopicPartition& partition : missing) {
     if (const auto address = leader_address(*leaders, partition)) {

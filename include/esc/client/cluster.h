@@ -33,7 +33,7 @@ struct TopicMap {
   wire::ErrorCode error = wire::ErrorCode::none;  // the topic's error code
   std::vector<Node> nodes;                        // the nodes of the cluster
   std::vector<std::int32_t> leaders;              // node id for each partition, or -1 without a leader
-  wire::Uuid id{};
+  wire::Uuid topic_id{};
 
   // Returns null if the node does not exist.
   [[nodiscard]] const Node* node(std::int32_t id) const;
