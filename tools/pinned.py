@@ -3,6 +3,7 @@
 
   tools/pinned.py [python|node|eslint|console|go|java|java:VERSION|kafka-tools|proxies|traefik|keycloak|framework:kafka|framework:flink|kafka]...
                                                                        without arguments everything before Traefik
+  tools/pinned.py [java-loads|librdkafka-load]...                      the load programs of the benchmarks
 
 Quick when all is there. What is installed is written in tools/requirements.txt, tests/e2e/node/package.json, tools/eslint/package.json,
 src/console/package.json, tests/e2e/go/go.mod and each pom.xml below tests/e2e. Exit code 1, and the last line says why, when something
@@ -22,6 +23,7 @@ ROOT = Path(__file__).resolve().parent.parent
 PINNED = ROOT / "build" / "pinned"
 PYTHON = PINNED / "python"
 E2E = ROOT / "tests" / "e2e"
+PERF = ROOT / "perf"
 CONSOLE = ROOT / "src" / "console"
 ALL = ("python", "node", "eslint", "console", "go", "java", "java:3.9.1", "kafka-tools", "proxies")
 TRAEFIK = "traefik=3.6"
@@ -85,6 +87,18 @@ def install_framework(directory: Path, source: Path) -> None:
     run("javac", "-cp", f"{directory}/*", "-d", directory, *source.glob("*.java"))
 
 
+def install_java_loads(directory: Path) -> None:
+    install("java")
+    run("javac", "-Xlint:all,-path", "-Werror", "-cp", f"{PINNED / 'java'}/*", "-d", directory, *(PERF / "java").glob("*.java"))
+
+
+def install_librdkafka_load(directory: Path) -> None:
+    """The program is always optimized, whichever build of escd it measures."""
+    directory.mkdir()
+    run("g++", "-std=c++20", "-O2", "-Wall", "-Wextra", "-Wshadow", "-Werror", "-pthread", "-o", directory / "load",
+        PERF / "rdkafka_load.cpp", "-lrdkafka")
+
+
 def install_proxies(directory: Path) -> None:
     """Of Debian, unpacked: installed, they would serve the machine's port 80 from then on."""
     directory.mkdir()
@@ -126,6 +140,8 @@ def install(what: str) -> None:
         "kafka-tools": (lambda directory: install_jars(E2E / "kafka_tools" / "pom.xml", directory), [E2E / "kafka_tools"]),
         "kafka": (lambda directory: install_jars(E2E / "real_kafka" / "pom.xml", directory), [E2E / "real_kafka" / "pom.xml"]),
         "framework": (lambda directory: install_framework(directory, E2E / "frameworks" / version), [E2E / "frameworks" / version]),
+        "java-loads": (install_java_loads, [PERF / "java"]),
+        "librdkafka-load": (install_librdkafka_load, [PERF / "rdkafka_load.cpp"]),
         "proxies": (install_proxies, []),
         "traefik": (install_traefik, [Path(__file__)]),
         "keycloak": (install_keycloak, [Path(__file__)]),
