@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "clocks.h"
+#include "esc/client/remedy.h"
 #include "esc/wire/api/create_topics.h"
+#include "esc/wire/api/init_producer_id.h"
 #include "esc/wire/api/list_offsets.h"
 
 namespace esc::bench {
@@ -97,6 +99,21 @@ Status renew_session(client::BlockingClient& session) {
   if (!session.reauthentication_due()) return {};
   session.set_deadline(after(kCallTimeout));
   return session.reauthenticate_if_due();
+}
+
+Result<ProducerIdentity> init_producer_id(client::BlockingClient& session) {
+  const Nanos deadline = monotonic_nanos() + kCallTimeout;
+  while (true) {
+    session.set_deadline(after(kCallTimeout));
+    const auto response = session.call<wire::InitProducerIdResponse>(wire::InitProducerIdRequest{});
+    if (!response) return std::unexpected(response.error());
+    const wire::InitProducerIdResponse& body = response->message;
+    if (body.error_code == wire::ErrorCode::none)
+      return ProducerIdentity{.id = body.producer_id, .epoch = body.producer_epoch};
+    if (!client::passes(body.error_code) || monotonic_nanos() > deadline)
+      return std::unexpected(kafka_error("InitProducerId", body.error_code));
+    sleep_until(monotonic_nanos() + 20 * kMillisecond);
+  }
 }
 
 ClusterClient::ClusterClient(const Options& options, const TopicMap& known)

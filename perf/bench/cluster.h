@@ -10,6 +10,7 @@
 #include "esc/base/result.h"
 #include "esc/client/blocking_cluster.h"
 #include "options.h"
+#include "workload.h"
 
 namespace esc::bench {
 
@@ -21,6 +22,8 @@ inline constexpr std::string_view kClientId = "esc-bench";
 [[nodiscard]] Result<std::unique_ptr<client::BlockingClient>> open_session(const std::string& address);
 // Renews the SASL session if it is about to expire. No request may be in flight. A failure closes the socket.
 [[nodiscard]] Status renew_session(client::BlockingClient& session);
+// Requests the id of a new idempotent producer, and retries after retriable errors.
+[[nodiscard]] Result<ProducerIdentity> init_producer_id(client::BlockingClient& session);
 
 class ClusterClient {
  public:

@@ -8,7 +8,6 @@
 #include "clocks.h"
 #include "esc/base/assert.h"
 #include "esc/client/remedy.h"
-#include "esc/wire/api/fetch.h"
 
 namespace esc::bench {
 
@@ -75,25 +74,40 @@ Status Fetcher::prepare() {
   return {};
 }
 
+void Fetcher::select_partitions(const Channel& channel) {
+  const bool incremental = channel.session_id != 0;
+  const std::vector<std::uint32_t>& partitions = incremental ? channel.advanced : channel.partitions;
+  wanted_.clear();
+  forgotten_.clear();
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    const std::uint32_t index = partitions[(channel.rotation + i) % partitions.size()];
+    if (!done(index)) {
+      wanted_.push_back(
+          {.partition = static_cast<std::int32_t>(index),
+           .fetch_offset = positions_[index],
+           .partition_max_bytes = static_cast<std::int32_t>(plan_.options->fetch_partition_bytes)});
+    } else if (incremental) {
+      forgotten_.push_back(static_cast<std::int32_t>(index));
+    }
+  }
+}
+
 Status Fetcher::ask(Channel& channel) {
   const Options& options = *plan_.options;
-  std::vector<wire::FetchRequest::Partition> partitions;
-  partitions.reserve(channel.partitions.size());
-  for (std::size_t i = 0; i < channel.partitions.size(); ++i) {
-    const std::uint32_t index = channel.partitions[(channel.rotation + i) % channel.partitions.size()];
-    if (done(index)) continue;
-    partitions.push_back({.partition = static_cast<std::int32_t>(index),
-                          .fetch_offset = positions_[index],
-                          .partition_max_bytes = static_cast<std::int32_t>(options.fetch_partition_bytes)});
-  }
-  if (partitions.empty()) return {};
+  if (std::ranges::all_of(channel.partitions, [&](std::uint32_t index) { return done(index); })) return {};
+  select_partitions(channel);
+  channel.advanced.clear();
   if (const Status status = renew_session(*channel.session); !status) return status;
-  const wire::FetchRequest::Topic topics[] = {{.topic = options.topic, .partitions = partitions}};
+  const wire::FetchRequest::Topic topics[] = {{.topic = options.topic, .partitions = wanted_}};
+  const wire::FetchRequest::ForgottenTopic forgotten[] = {{.topic = options.topic, .partitions = forgotten_}};
   wire::FetchRequest request;
   request.max_wait_ms = static_cast<std::int32_t>(options.fetch_wait_ms);
   request.min_bytes = static_cast<std::int32_t>(options.fetch_min_bytes);
   request.max_bytes = static_cast<std::int32_t>(options.fetch_max_bytes);
-  request.topics = topics;
+  request.session_id = channel.session_id;
+  if (options.fetch_sessions) request.session_epoch = channel.session_epoch;
+  if (!wanted_.empty()) request.topics = topics;
+  if (!forgotten_.empty()) request.forgotten_topics_data = forgotten;
   const ByteView bytes = channel.dialogue.ask(channel.request, request, kFetchVersion);
   if (bytes.empty()) return fail(Errc::too_large, "the fetch request is too large");
   channel.session->socket()->queue(bytes);
@@ -119,10 +133,16 @@ Status Fetcher::take(Channel& channel, ByteView frame) {
   arena_.reset();
   const auto body = wire::decode<wire::FetchResponse>(*answer, kFetchVersion, arena_);
   if (!body) return fail(Errc::corruption, std::string("malformed fetch response: ") + body.error().reason);
+  if (channel.session_id != 0 && body->error_code == wire::ErrorCode::fetch_session_id_not_found) {
+    channel.session_id = channel.session_epoch = 0;  // the broker has evicted the session
+    return {};
+  }
   if (body->error_code != wire::ErrorCode::none) {
     return fail(Errc::invalid_argument, "fetch: " + std::string(wire::to_string(body->error_code)));
   }
   ++fetches_;
+  if (plan_.options->fetch_sessions) channel.session_id = body->session_id;
+  channel.session_epoch = channel.session_id == 0 ? 0 : channel.session_epoch % INT32_MAX + 1;
   for (const auto& topic : body->responses) {
     for (const auto& partition : topic.partitions) {
       const auto index = static_cast<std::uint32_t>(partition.partition_index);
@@ -130,6 +150,7 @@ Status Fetcher::take(Channel& channel, ByteView frame) {
         return fail(Errc::corruption, "the fetch response contains an unknown partition");
       if (partition.error_code == wire::ErrorCode::none) {
         deliver(index, partition.records.bytes, received);
+        if (!partition.records.bytes.empty()) channel.advanced.push_back(index);
       } else if (client::passes(partition.error_code)) {
         needs_refresh_ = true;
       } else {

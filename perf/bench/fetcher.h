@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster.h"
+#include "esc/wire/api/fetch.h"
 #include "options.h"
 #include "workload.h"
 
@@ -49,11 +50,16 @@ class Fetcher {
     std::vector<std::uint32_t> partitions;
     std::vector<std::byte> request;
     client::RequestTracker dialogue{kClientId};
-    std::size_t rotation = 0;  // first partition of the next request, so that none starves
+    std::size_t rotation = 0;             // first partition of the next request, so that none starves
+    std::int32_t session_id = 0;          // 0 without a fetch session
+    std::int32_t session_epoch = 0;       // 0 if the next request is a full fetch
+    std::vector<std::uint32_t> advanced;  // the partitions that had records in the last response
   };
 
   [[nodiscard]] bool finished() const;
   [[nodiscard]] bool done(std::uint32_t partition) const;
+  // Fills wanted_ and forgotten_ for the channel's next request.
+  void select_partitions(const Channel& channel);
   [[nodiscard]] Status ask(Channel& channel);
   [[nodiscard]] Status take(Channel& channel, ByteView frame);
   [[nodiscard]] Status refresh();
@@ -64,6 +70,8 @@ class Fetcher {
   BatchSink& sink_;
   std::vector<std::int64_t> positions_;
   std::vector<std::unique_ptr<Channel>> channels_;
+  std::vector<wire::FetchRequest::Partition> wanted_;
+  std::vector<std::int32_t> forgotten_;
   int epoll_;
   std::vector<std::byte> memory_;
   Arena arena_;

@@ -101,6 +101,7 @@ void add_fetching(CLI::App& app, Options& o) {
   app.add_option("--fetch-wait-ms", o.fetch_wait_ms,
                  "Maximum time that the broker waits for --fetch-min-bytes")
       ->capture_default_str();
+  app.add_flag("--fetch-sessions", o.fetch_sessions, "Send incremental fetches, as the Java consumer does");
 }
 
 void add_topic(CLI::App& app, Options& o) {
@@ -173,6 +174,7 @@ void add_events(CLI::App& app, Options& o) {
   add_choice(app, "--partitioner", o.partitioner, kPartitioners,
              "Partitioner for records without a key; sticky changes partition after each batch");
   add_choice(app, "-a,--acks", o.acks, kAcks, "The producer's acks setting (default: all)");
+  app.add_flag("--idempotent", o.idempotent, "Make each connection an idempotent producer");
   add_choice(app, "-z,--compression", o.codec, kCodecs, "Compression codec (default: none)");
   app.add_option("--ack-log", o.ack_logs, "Append the acknowledged offsets to this file, for `verify`")
       ->expected(1);
@@ -188,6 +190,17 @@ void add_events(CLI::App& app, Options& o) {
   app.add_flag("--require-durable", o.require_durable,
                "Fail unless the device was flushed for every request (with one in flight) or at least once "
                "(with more). Requires --floor-dir");
+}
+
+// Returns the reason why the options cannot be combined, or null if they can.
+const char* conflict_in(const Options& o, const std::string& preset) {
+  if (!preset.empty() && o.rate > 0)
+    return "--preset (closed loop) and --rate (open loop) cannot be combined";
+  if (o.mode == Mode::floors && o.floor_dir.empty()) return "the floor command requires --floor-dir";
+  if (!o.budget_path.empty() && o.label.empty())
+    return "--budget requires --label, which selects a table in the budget file";
+  if (o.idempotent && o.acks != -1) return "--idempotent requires --acks all";
+  return nullptr;
 }
 
 int run(int argc, char** argv) {
@@ -241,16 +254,8 @@ int run(int argc, char** argv) {
     o.connections = p.connections;
     if (o.label.empty()) o.label = preset;
   }
-  if (!preset.empty() && o.rate > 0) {
-    std::fprintf(stderr, "esc-bench: --preset (closed loop) and --rate (open loop) cannot be combined\n");
-    return kExitUsage;
-  }
-  if (o.mode == Mode::floors && o.floor_dir.empty()) {
-    std::fprintf(stderr, "esc-bench: the floor command requires --floor-dir\n");
-    return kExitUsage;
-  }
-  if (!o.budget_path.empty() && o.label.empty()) {
-    std::fprintf(stderr, "esc-bench: --budget requires --label, which selects a table in the budget file\n");
+  if (const char* const conflict = conflict_in(o, preset)) {
+    std::fprintf(stderr, "esc-bench: %s\n", conflict);
     return kExitUsage;
   }
   const auto access = client::use_command_config(o.mode == Mode::floors ? std::string() : o.command_config);

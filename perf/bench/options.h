@@ -37,6 +37,7 @@ struct Options {
   bool event_ids = false;  // a header event-id, different in each event
   Partitioner partitioner = Partitioner::sticky;
   std::int16_t acks = -1;
+  bool idempotent = false;
   wire::Codec codec = wire::Codec::none;
 
   // Load. rate > 0 is open loop; else closed loop with `window` batches in flight per connection.
@@ -59,6 +60,7 @@ struct Options {
   std::uint32_t fetch_partition_bytes = 1 << 20;
   std::uint32_t fetch_min_bytes = 1;
   std::uint32_t fetch_wait_ms = 500;
+  bool fetch_sessions = false;
   bool check_crc = false;  // consume and e2e: check every batch's CRC and every event
 
   // Time.

@@ -14,6 +14,8 @@ namespace {
 constexpr std::int16_t kProduceVersion = 7;
 constexpr std::int32_t kProduceTimeoutMs = 30'000;
 constexpr std::size_t kCorrelationAt = 8;
+// A broker recognizes a retry only among a producer's last five batches in a partition.
+constexpr std::uint32_t kIdempotentInFlightMax = 5;
 
 void put_text(std::vector<std::byte>& to, std::string_view text) {
   std::byte length[2];
@@ -75,11 +77,6 @@ class Reader {
   bool failed_ = false;
 };
 
-// The topic exists: a leader that does not know it has not heard of it yet.
-bool retriable(wire::ErrorCode code) {
-  return client::passes(code) || code == wire::ErrorCode::unknown_topic_or_partition;
-}
-
 }  // namespace
 
 Producer::Producer(const Context& context, std::uint32_t number)
@@ -108,6 +105,7 @@ bool Producer::has_room(const Link& link) const {
 bool Producer::may_send(std::uint32_t index, const Link& link) const {
   const Partition& partition = partitions_[index];
   if (link.draining || context_.map->leaders[index] != link.broker) return false;
+  if (context_.options->idempotent && partition.in_flight >= kIdempotentInFlightMax) return false;
   return partition.in_flight == 0 || (partition.sent_to == link.broker && partition.settled);
 }
 
@@ -128,7 +126,7 @@ void Producer::close_open(Partition& partition) {
   Batch* batch = std::exchange(partition.open, nullptr);
   open_events_ -= batch->count;
   partition.next_sequence += batch->count;
-  context_.factory->finish(*batch);
+  context_.factory->finish(*batch, identity_);
   partition.closed.push_back(batch);
   ++closed_batches_;
   if (batch->partition == sticky_) sticky_ = (sticky_ + 1) % static_cast<std::uint32_t>(partitions_.size());
@@ -239,7 +237,7 @@ void Producer::send_now(Nanos now, std::uint32_t batches, std::uint32_t events_p
     for (std::uint32_t i = 0; i < events_per_batch; ++i) {
       context_.factory->append(*batch, number_, now, batch->first_sequence + i);
     }
-    context_.factory->finish(*batch);
+    context_.factory->finish(*batch, identity_);
     call.batches.push_back(batch);
   }
   if (call.batches.empty()) {
@@ -282,6 +280,16 @@ void Producer::write_ack_log() {
     if (partition.acked.count > 0) context_.ack_log->write(partition.acked);
     partition.acked = {};
   }
+}
+
+bool Producer::retriable(const Batch& batch, wire::ErrorCode code) const {
+  if (code == wire::ErrorCode::out_of_order_sequence_number) {
+    // This error is expected only if the broker has rejected an earlier batch, which awaits its retry.
+    const std::deque<Batch*>& waiting = partitions_[batch.partition].closed;
+    return !waiting.empty() && waiting.front()->first_sequence < batch.first_sequence;
+  }
+  // The topic exists, but a leader may not have received its metadata yet.
+  return client::passes(code) || code == wire::ErrorCode::unknown_topic_or_partition;
 }
 
 // Into its place by sequence: several batches may come back, in any order.
@@ -329,7 +337,7 @@ Producer::Outcome Producer::handle_response(Link& link, ByteView frame, Nanos no
       if (code == wire::ErrorCode::none) {
         acknowledge(*batch, base_offset, now);
         context_.factory->give_back(batch);
-      } else if (retriable(code)) {
+      } else if (retriable(*batch, code)) {
         put_back(batch);
         outcome = Outcome::needs_metadata;
       } else {
@@ -393,6 +401,11 @@ Status Producer::connect() {
     if (node == nullptr) return fail(Errc::not_found, "a partition has no leader");
     auto session = open_session(node->address);
     if (!session) return std::unexpected(session.error());
+    if (context_.options->idempotent && identity_.id < 0) {
+      const auto identity = init_producer_id(**session);
+      if (!identity) return std::unexpected(identity.error());
+      identity_ = *identity;
+    }
     Link& link = found == links_.end() ? *links_.emplace_back(std::make_unique<Link>()) : **found;
     link.producer = this;
     link.broker = leader;

@@ -110,12 +110,14 @@ class Producer {
   void drain_to(Link& link);
   void send(Link& link, ProduceCall call);
   void acknowledge(Batch& batch, std::int64_t base_offset, Nanos now);
+  [[nodiscard]] bool retriable(const Batch& batch, wire::ErrorCode code) const;
   void put_back(Batch* batch);
   [[nodiscard]] Outcome handle_response(Link& link, ByteView frame, Nanos now);
   [[nodiscard]] ProduceCall new_call();
 
   Context context_;
   std::uint32_t number_;
+  ProducerIdentity identity_;
   std::int32_t correlation_ = 0;
   std::vector<std::byte> head_template_;
   std::vector<Partition> partitions_;

@@ -99,12 +99,12 @@ std::string json_options(const Options& o) {
       "{{\"mode\": {}, \"topic\": {}, \"partitions\": {}, \"event_bytes\": {}, \"keyed\": {}, \"acks\": {}, "
       "\"compression\": {}, \"rate\": {}, \"window\": {}, \"batch_events\": {}, \"request_batches\": {}, "
       "\"linger_us\": {}, \"requests_in_flight\": {}, \"connections\": {}, \"threads\": {}, \"consumers\": "
-      "{}, "
+      "{}, \"idempotent\": {}, \"fetch_sessions\": {}, "
       "\"duration_s\": {}, \"warm_up_s\": {}, \"repeat\": {}}}",
       json_text(mode_name(o.mode)), json_text(o.topic), o.partitions, o.event_bytes, o.keyed, o.acks,
       json_text(codec_name(o.codec)), json_number(o.rate), o.window, o.batch_events, o.request_batches,
-      o.linger_us, o.requests_in_flight, o.connections, o.threads, o.consumers, json_number(o.duration_s),
-      json_number(o.warm_up_s), o.repeat);
+      o.linger_us, o.requests_in_flight, o.connections, o.threads, o.consumers, o.idempotent,
+      o.fetch_sessions, json_number(o.duration_s), json_number(o.warm_up_s), o.repeat);
 }
 
 // Prints "  title    text" unless every metric it needs is missing.
@@ -194,11 +194,12 @@ std::string describe(const Options& o) {
   const std::string load =
       o.rate > 0 ? fmt::format("open loop {} records/s, linger {} us", grouped(o.rate), o.linger_us)
                  : fmt::format("closed loop {} in flight", o.window);
-  return fmt::format("{}: {}, batches of {}, {} B records{}, {} partition(s), {} connection(s), acks={}{}{}",
-                     mode_name(o.mode), load, o.batch_events, o.event_bytes, o.keyed ? " with keys" : "",
-                     o.partitions, o.connections, o.acks == -1 ? "all" : std::to_string(o.acks),
-                     o.codec == wire::Codec::none ? "" : fmt::format(", {}", codec_name(o.codec)),
-                     o.consumers > 0 ? fmt::format(", {} consumer(s)", o.consumers) : "");
+  return fmt::format(
+      "{}: {}, batches of {}, {} B records{}, {} partition(s), {} connection(s), acks={}{}{}{}",
+      mode_name(o.mode), load, o.batch_events, o.event_bytes, o.keyed ? " with keys" : "", o.partitions,
+      o.connections, o.acks == -1 ? "all" : std::to_string(o.acks), o.idempotent ? ", idempotent" : "",
+      o.codec == wire::Codec::none ? "" : fmt::format(", {}", codec_name(o.codec)),
+      o.consumers > 0 ? fmt::format(", {} consumer(s)", o.consumers) : "");
 }
 
 void print_run(const Options& options, const RunResult& run, std::uint32_t number) {

@@ -142,7 +142,12 @@ void BatchFactory::append(Batch& batch, std::uint32_t producer, Nanos intended, 
   ++batch.count;
 }
 
-void BatchFactory::finish(Batch& batch) {
+void BatchFactory::finish(Batch& batch, ProducerIdentity identity) {
+  // Kafka's sequence numbers wrap around to 0 after INT32_MAX.
+  const auto sequence = static_cast<std::int32_t>(batch.first_sequence & std::uint64_t{INT32_MAX});
+  store_be(batch.batch() + 43, identity.id);
+  store_be(batch.batch() + 51, identity.epoch);
+  store_be(batch.batch() + 53, identity.id < 0 ? std::int32_t{-1} : sequence);
   template_.finish(batch.batch(), batch.count, wall_ms());
   std::byte* prefix = batch.bytes.data();
   std::size_t bytes = template_.size(batch.count);

@@ -36,6 +36,12 @@ struct Event {
   Nanos intended = 0;
 };
 
+// The result of InitProducerId. The defaults denote a producer that is not idempotent.
+struct ProducerIdentity {
+  std::int64_t id = -1;
+  std::int16_t epoch = -1;
+};
+
 // The filler of values of this size.
 [[nodiscard]] std::vector<std::byte> make_filler(std::uint32_t event_bytes);
 
@@ -125,7 +131,7 @@ class BatchFactory {
   // `key` is ignored unless keyed.
   void append(Batch& batch, std::uint32_t producer, Nanos intended, std::uint64_t key);
   // Header, CRC, compression, prefix.
-  void finish(Batch& batch);
+  void finish(Batch& batch, ProducerIdentity identity = {});
 
   [[nodiscard]] bool full(const Batch& batch) const { return batch.count == template_.events_max(); }
   [[nodiscard]] std::size_t batches_out() const { return all_.size() - free_.size(); }

@@ -79,6 +79,27 @@ TEST(Batches, survive_every_codec) {
   }
 }
 
+TEST(Batches, carry_the_producer_id_and_a_sequence_that_wraps) {
+  for (const auto codec : {wire::Codec::none, wire::Codec::lz4}) {
+    BatchFactory factory({.run_id = kRun, .codec = codec});
+    const auto check = [&](ProducerIdentity identity, std::uint64_t sequence, std::int32_t expected) {
+      Batch* batch = factory.take(0, sequence);
+      factory.append(*batch, 0, 0, 0);
+      factory.finish(*batch, identity);
+      const auto view = wire::BatchView::parse(batch->wire.subspan(Batch::kPrefixBytes));
+      ASSERT_TRUE(view.has_value());
+      EXPECT_TRUE(view->crc_valid());
+      EXPECT_EQ(view->producer_id(), identity.id);
+      EXPECT_EQ(view->producer_epoch(), identity.epoch);
+      EXPECT_EQ(view->base_sequence(), expected);
+      factory.give_back(batch);
+    };
+    check({.id = 7, .epoch = 2}, INT32_MAX, INT32_MAX);
+    check({.id = 8, .epoch = 0}, std::uint64_t{INT32_MAX} + 4, 3);
+    check({}, 5, -1);
+  }
+}
+
 TEST(Verify, finds_everything_that_was_acknowledged) {
   const auto report = FakeLog({10, 20, 30}).verify();
   EXPECT_TRUE(report.sound());

@@ -120,18 +120,31 @@ def librdkafka_gets_committed_offsets_after_its_coordinator_has_moved(context: C
     check(not any("another node coordinates" in node.log() for node in cluster.nodes), "a node closed a connection instead of forwarding")
 
 
-@test(timeout=300)
-def the_benchmark_keeps_its_order_while_leaders_move(context: Context) -> None:
+def benchmark_while_leaders_move(context: Context, producing: list[str], verifying: list[str]) -> str:
+    """Returns the output of `esc-bench verify`."""
     cluster = Cluster(context).start()
     bench = [str(context.program("esc-bench")), "--bootstrap", cluster[1].bootstrap]
     acks = str(context.dir / "bench.acks")
-    load = ["--topic", "t", "--partitions", "4", "--preset", "b64x16", "--events", "400000", "--duration", "120", "--warm-up", "0", "--ack-log", acks]
+    load = ["--topic", "t", "--preset", "b64x16", *producing, "--duration", "120", "--warm-up", "0", "--ack-log", acks]
     with subprocess.Popen([bench[0], "produce", *bench[1:], *load], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as producer:
         moves = 0
         while producer.poll() is None:
             run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "topic", "lead", "t", "--node", str(moves % 3 + 1))
             moves += 1
         check_equal(producer.returncode, 0, f"exit code of the producer: {producer.communicate()[0][-500:]}")
-    code, out, err = run_to_end(bench[0], "verify", *bench[1:], "--topic", "t", "--ack-log", acks)
+    code, out, err = run_to_end(bench[0], "verify", *bench[1:], "--topic", "t", "--ack-log", acks, *verifying)
     check_equal(code, 0, f"after {moves} moves: {out}{err}")
     context.note(f"{moves} times another leader was asked for")
+    return out
+
+
+@test(timeout=300)
+def the_benchmark_keeps_its_order_while_leaders_move(context: Context) -> None:
+    benchmark_while_leaders_move(context, ["--partitions", "4", "--events", "400000"], [])
+
+
+@test(timeout=300)
+def the_idempotent_benchmark_writes_each_record_once_while_leaders_move(context: Context) -> None:
+    report = benchmark_while_leaders_move(context, ["--partitions", "6", "--records", "64000", "--idempotent", "--drain", "120"],
+                                          ["--fetch-sessions", "--fetch-max-bytes", "200000"])
+    check("read 64000 records" in report and "found 64000 of 64000" in report, report)
