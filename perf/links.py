@@ -6,15 +6,13 @@ import json
 import os
 import statistics
 import subprocess
-import urllib.request
 from collections.abc import Callable
 from typing import Any
 
-from audience import http_port
 from servers import Servers
+from usage import scrape
 
 from harness.cases import Skip
-from harness.exposition import Exposition
 from harness.namespaces import Network
 
 WAYS = ("tcp", "udp", "xdp", "dpdk")
@@ -52,11 +50,7 @@ def round_trip(network: Network, way: str, options: argparse.Namespace) -> Metri
 
 def counts_of(servers: Servers) -> Metrics:
     """Returns the counters, summed over all nodes."""
-    pages = []
-    for node in servers.nodes:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-                f"http://{node.host}:{http_port(node.directory / 'escd.log')}/metrics", timeout=30) as answer:
-            pages.append(Exposition(answer.read().decode()))
+    pages = scrape(servers)
     names = [f"esc_{what}_seconds_{part}" for what in ("log_write", "produce_latency") for part in ("sum", "count")]
     counts = {name: sum(page.total(name) for page in pages) for name in (*names, "esc_lane_poured_total")}
     return counts | {way: sum(page.total("esc_lane_small_messages_total", way=way) for page in pages) for way in ("lane", "tcp")}

@@ -1,7 +1,6 @@
 """escd processes of a measurement: one node, or a cluster on this machine, in a temporary directory."""
 
 import json
-import os
 import random
 import shutil
 import signal
@@ -48,6 +47,11 @@ def steal_percent(ticks):
     return 100 * stolen / max(every, 1)
 
 
+def process_cpu_seconds(pid):
+    """Returns the CPU time of all threads, including io_uring workers and threads that have exited."""
+    return time.clock_gettime(~pid << 3 | 2)  # the clock id of clock_getcpuclockid(3)
+
+
 class Server:
     """One escd on a free port with a directory of its own; `cluster` is the text of its [cluster] table."""
 
@@ -68,6 +72,7 @@ class Server:
     def start(self):
         self.log = open(self.directory / "escd.log", "ab")
         self.process = subprocess.Popen(self.command, stdout=self.log, stderr=self.log)
+        self.started = time.monotonic()
 
     def wait_ready(self):
         deadline = time.monotonic() + START_TIMEOUT_S
@@ -80,8 +85,7 @@ class Server:
         raise RuntimeError(f"escd did not start:\n{self.log_tail()}")
 
     def cpu_seconds(self):
-        fields = Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return process_cpu_seconds(self.process.pid)
 
     def rss_mb(self):
         return next(int(line.split()[1]) / 1024
@@ -125,6 +129,8 @@ class Servers:
         self.directory = Path(tempfile.mkdtemp(prefix="esc-perf.", dir=options.dir))
         self.administrator = self.load = None  # files that esctl and esc-bench log in by, where rights matter
         ports = free_ports(3 * options.nodes)
+        self.warm = False  # whether the nodes have served a full warm-up
+        self.peer_ports = ports[1:2 * options.nodes:2]
         self.tls_ports = {n + 1: ports[2 * options.nodes + n] for n in range(options.nodes)}
         self.certificates = Certificates(self.directory) if tls else None
         hosts = network.hosts if network else ["127.0.0.1"] * options.nodes
@@ -155,13 +161,22 @@ class Servers:
             node.stop()
         for node in self.nodes:
             node.start()
+        self.warm = False
         self.wait_ready()
+
+    def reset(self):
+        """Restarts the nodes without their data and server logs. This is faster than deleting thousands of partitions."""
+        for node in self.nodes:
+            node.kill()
+            shutil.rmtree(node.directory / "data")
+            (node.directory / "escd.log").unlink()
+        self.restart()
 
     def wait_ready(self):
         for node in self.nodes:
             node.wait_ready()
         if len(self.nodes) > 1:
-            time.sleep(SETTLE_S)
+            time.sleep(max(0, self.nodes[-1].started + SETTLE_S - time.monotonic()))
         self.fresh_disk_mb = sum(node.disk_mb() for node in self.nodes)
 
     def wait_until_removed(self):

@@ -71,7 +71,7 @@ def end_to_end_tests() -> Tests:
 
 def benchmarks() -> Tests:
     found: Tests = {}
-    for _, match in matches(r'^    Scenario\("(\w+)"', [ROOT / "perf" / "run"]):
+    for _, match in matches(r'^    Scenario\("(\w+)"', [ROOT / "perf" / "scenarios.py"]):
         found[match[1]] = [Run("release", "", (str(ROOT / "perf" / "run"), "--build", "{build}", "--only", match[1]))]
     for path, match in matches(r"^BENCHMARK\((\w+)\)", ROOT.glob("perf/micro/*_bench.cpp")):
         program = f"perf/micro/bench_{path.stem.removesuffix('_bench')}"

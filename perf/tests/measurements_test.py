@@ -3,11 +3,15 @@
 
 import contextlib
 import operator
+import os
+import shutil
 import socket
 import ssl
 import subprocess
 import sys
 import tempfile
+import threading
+import time
 import tomllib
 import unittest
 from importlib.machinery import SourceFileLoader
@@ -31,11 +35,12 @@ def load(name: str, path: Path) -> Any:
 run = load("perf_run", PERF / "run")
 clients = sys.modules["clients"]
 certificates = sys.modules["certificates"]
+loads, results, scenarios, servers, usage = (sys.modules[name] for name in ("loads", "results", "scenarios", "servers", "usage"))
 
 
 class Scenarios(unittest.TestCase):
     def chosen(self, *only: str, nodes: int = 1) -> list[list[str]]:
-        groups = run.groups_of(SimpleNamespace(nodes=nodes, only=list(only) or None))
+        groups = scenarios.select(only, nodes)
         return [[scenario.name for scenario in group] for group in groups]
 
     def test_one_that_is_compared_brings_the_other_along(self) -> None:
@@ -46,18 +51,105 @@ class Scenarios(unittest.TestCase):
         for nodes in (1, 3):
             usual = [name for group in self.chosen(nodes=nodes) for name in group]
             self.assertIn("peak", usual)
-            self.assertFalse({scenario.name for scenario in run.SCENARIOS if scenario.apart}.intersection(usual))
+            self.assertFalse({scenario.name for scenario in run.SCENARIOS if scenario.apart or scenario.suite}.intersection(usual))
 
-    def test_limits_of_comparisons_name_scenarios_that_are_compared(self) -> None:
-        budgets = tomllib.loads((PERF / "budgets.toml").read_text())
-        compared = {scenario.name for scenario in run.SCENARIOS if scenario.against}
-        for table in (budgets["ratios"], budgets["added"], budgets["nodes_3"]["ratios"]):
-            self.assertLessEqual(set(table), compared)
+    def test_a_suite_selects_the_scenarios_that_fit_the_number_of_nodes(self) -> None:
+        self.assertEqual(self.chosen("release"), [["cold_read"]])
+        self.assertEqual(self.chosen("release", nodes=3), [["replication"], ["peak_cpu"]])
+        self.assertIn(["keyed_100", "keyed_10000"], self.chosen("cost"))
+        self.assertFalse(set(scenarios.SUITES) & {scenario.name for scenario in run.SCENARIOS})
+
+    def test_every_budget_belongs_to_a_scenario_that_can_check_it(self) -> None:
+        single = tomllib.loads((PERF / "budgets.toml").read_text())
+        for nodes, budgets in ((3, single.pop("nodes_3")), (1, single)):
+            possible = [scenario for scenario in run.SCENARIOS if scenario.runs_on(nodes)]
+            ratios, added, beside = (budgets.pop(kind, {}) for kind in ("ratios", "added", "beside"))
+            self.assertLessEqual({*ratios, *added}, {scenario.name for scenario in possible if scenario.against})
+            self.assertLessEqual(set(beside), {scenario.name for scenario in possible if scenario.beside})
+            self.assertLessEqual(set(budgets), {scenario.name for scenario in possible})
+            keys = [key for table in (budgets, ratios, added, beside) for limits in table.values() for key in limits]
+            self.assertEqual([key for key in keys if not key.endswith(("_min", "_max"))], [])
 
     def test_comparisons_are_the_median_of_the_rounds(self) -> None:
         rounds = [{"tls": {"p50_us": tls}, "plain": {"p50_us": plain}} for tls, plain in ((300, 200), (900, 100), (440, 400))]
-        self.assertEqual(run.compare(rounds, "tls", "plain"), {"p50_us": 1.5})
-        self.assertEqual(run.compare(rounds, "tls", "plain", operator.sub), {"p50_us": 100})
+        self.assertEqual(results.compare(rounds, "tls", "plain"), {"p50_us": 1.5})
+        self.assertEqual(results.compare(rounds, "tls", "plain", operator.sub), {"p50_us": 100})
+
+
+class Targets(unittest.TestCase):
+    def verdicts(self, *rounds: dict[str, dict[str, float]]) -> dict[str, str]:
+        table = results.Table()
+        table.add_scenarios([scenarios.Scenario("load", "")], list(rounds), {"load": {"cpu_max": 10}, "beside": {"load": {"cpu_max": 0.7}}})
+        return {row[0]: row[4] for row in table.rows if row[4]}
+
+    def test_ratios_to_a_release_are_checked_only_if_it_ran(self) -> None:
+        self.assertEqual(self.verdicts({"load": {"cpu": 8}}), {"load": "ok"})
+        self.assertEqual(self.verdicts({"load": {"cpu": 8}, "load_beside": {"cpu": 16}}), {"load": "ok", "load : load_beside": "ok"})
+        self.assertEqual(self.verdicts({"load": {"cpu": 8}, "load_beside": {"cpu": 9}}), {"load": "ok", "load : load_beside": "MISSED"})
+
+    def test_a_missing_measurement_misses_its_target(self) -> None:
+        self.assertEqual(self.verdicts(), {"load": "MISSED"})
+        self.assertEqual(self.verdicts({"load": {"cpu": 1}, "load_beside": {"cpu": 9}}, {"load": {}, "load_beside": {"cpu": 9}}),
+                         {"load": "MISSED", "load : load_beside": "MISSED"})
+
+
+class Usage(unittest.TestCase):
+    def test_cpu_time_includes_threads_that_have_exited(self) -> None:
+        def work() -> None:
+            while time.thread_time() < 0.03:
+                pass
+
+        before = servers.process_cpu_seconds(os.getpid())
+        thread = threading.Thread(target=work)
+        thread.start()
+        thread.join()
+        self.assertGreaterEqual(servers.process_cpu_seconds(os.getpid()) - before, 0.03)
+
+    def test_the_balance_is_that_of_the_worst_node(self) -> None:
+        self.assertEqual(usage.busiest_over_mean([[9, 9, 9, 9], usage.increases({1: 5, 2: 1, 3: 7}, {1: 8, 2: 1, 3: 7, 4: 1})]), 3)
+
+    @unittest.skipUnless(shutil.which("ss"), "needs iproute2")
+    def test_received_bytes_cover_both_directions_until_a_connection_closes(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as listener, socket.create_connection(listener.getsockname()) as client:
+            def sample() -> dict[tuple[str, str], int]:
+                ours = {f"127.0.0.1:{end.getsockname()[1]}" for end in (listener, client)}
+                return {ends: count for ends, count in usage.received_bytes([listener.getsockname()[1]]).items() if set(ends) == ours}
+
+            with listener.accept()[0] as server:
+                before = sample()
+                for sender, receiver, size in ((client, server, 1000), (server, client, 20)):
+                    sender.sendall(bytes(size))
+                    receiver.recv(size, socket.MSG_WAITALL)
+                self.assertEqual(usage.received_between(before, sample()), 1020)
+            self.assertIsNone(usage.received_between(before, sample()))
+
+    def test_an_uncounted_tracepoint_is_an_error(self) -> None:
+        self.assertEqual(usage.enters_in("# started on Tue\n\n6671;;syscalls:sys_enter_io_uring_enter;1188569;100.00;;\n"), 6671)
+        with self.assertRaises(RuntimeError):
+            usage.enters_in("<not counted>;;syscalls:sys_enter_io_uring_enter;0;100.00;;\n")
+
+    def test_a_write_cycle_ends_with_a_checkpoint_after_all_partitions_were_written(self) -> None:
+        group = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def append(partition: int) -> None:
+            directory = group / "partitions" / f"7-load-1-{partition}"
+            directory.mkdir(parents=True, exist_ok=True)
+            with (directory / "0.log").open("a") as segment:
+                segment.write("batch")
+
+        def checkpoint(second: int) -> None:
+            (group / "checkpoint").touch()
+            os.utime(group / "checkpoint", (second, second))
+
+        append(0)
+        cycle = loads.WriteCycle(group, lambda: loads.log_sizes(group, "load-1", [0, 1]))
+        append(1)
+        checkpoint(1)
+        self.assertFalse(cycle.ended(), "the write to partition 0 is still deferred")
+        append(0)
+        self.assertFalse(cycle.ended(), "partition 0 is not synced")
+        checkpoint(2)
+        self.assertTrue(cycle.ended())
 
 
 class Clients(unittest.TestCase):
