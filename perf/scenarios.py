@@ -73,8 +73,8 @@ OMB_MAX = [*OMB, "--connections", "4", "--consumers", "4", "--request-batches", 
 SMALL_BATCHES = ["--batch-records", "15", "--request-batches", "30", "--window", "150", "--connections", "2"]
 # With this many keys, every partition receives records. Small batches let the client buffer records for all partitions.
 KEYED = ["--rate", "10000", "--keyed", "--keys", "10000000", "--batch-records", "4"]
-# The consumer needs as many connections as the producers to keep up with them.
-CONSUMED_PEAK = [*PEAK, "--consumers", "4"]
+# With more batches in flight or fewer consumer connections, a TLS consumer would fall behind and read from disk.
+CONSUMED_PEAK = ["--batch-records", "64", "--window", "4", "--connections", "4", "--consumers", "4"]
 
 SCENARIOS = [
     Scenario("sync1", "one record in flight", ["--preset", "sync1", "--require-durable"]),
@@ -141,7 +141,7 @@ SCENARIOS = [
     Scenario("idle_fetch_1", "incremental fetches of an idle partition", suite="cost", escd=ONE_CORE, single=True, measure=partial(fetch_idle, 1)),
     Scenario("idle_fetch_10000", "the same with 10,000 partitions", suite="cost", against="idle_fetch_1", single=True,
              measure=partial(fetch_idle, 10_000)),
-    Scenario("plaintext_cpu", "the peak with a consumer", suite="cost", escd=ONE_CORE, single=True, measure=partial(produce, 8, CONSUMED_PEAK)),
+    Scenario("plaintext_cpu", "batches of 64 with a consumer", suite="cost", escd=ONE_CORE, single=True, measure=partial(produce, 8, CONSUMED_PEAK)),
     Scenario("tls_cpu", "the same with TLS", suite="cost", against="plaintext_cpu", single=True, tls=True,
              measure=partial(produce, 8, CONSUMED_PEAK)),
     Scenario("system_calls", "one replicated record in flight", suite="cost", escd=ONE_CORE, clusters=True, measure=count_system_calls),
