@@ -24,5 +24,6 @@ test_bench = executable('test_bench', 'tests/bench_test.cpp', dependencies: [esc
                         override_options: quickly_built)
 test('bench', test_bench, protocol: 'gtest', suite: 'unit', timeout: 120)
 test('measurements', python, args: [files('tests/measurements_test.py')], suite: 'unit')
+test('peers', python, args: [files('tests/peers_test.py')], suite: 'unit')
 esc_bench_main = files('bench/main.cpp')
 subdir('micro')

@@ -18,6 +18,7 @@ import pinned
 
 ROOT = pinned.ROOT
 LIST = ROOT / "tools" / "unlinted.txt"
+PROGRAMS = ["perf/peers", "perf/transactions"]  # Python files without a suffix
 ELSEWHERE = {"build", "dist", ".git", "node_modules", "__pycache__", ".cache"}
 
 
@@ -40,11 +41,11 @@ def output(*command: str | Path, cwd: Path = ROOT) -> str:
 
 def complaints() -> Iterator[tuple[str, str]]:
     """(file, what is wrong with it), both relative to the root."""
-    python, scripts = sources(".py"), sources(".js", ".mjs", ".ts", ".tsx")
+    python, scripts = sources(".py") + PROGRAMS, sources(".js", ".mjs", ".ts", ".tsx")
     for found in json.loads(output("ruff", "check", "--config", "tools/ruff.toml", "--output-format", "json", *python)):
         name = str(Path(found["filename"]).relative_to(ROOT))
         yield name, f"{name}:{found['location']['row']}: {found['code']} {found['message']}"
-    for line in output("mypy", "--config-file", "tools/mypy.ini", "--no-error-summary", *python).splitlines():
+    for line in output("mypy", "--config-file", "tools/mypy.ini", "--scripts-are-modules", "--no-error-summary", *python).splitlines():
         yield line.split(":")[0], line
     eslint = pinned.PINNED / "eslint"
     program, config = eslint / "node_modules" / ".bin" / "eslint", eslint / "eslint.config.mjs"
@@ -77,7 +78,7 @@ def go_complaints() -> Iterator[str]:
 
 
 def main() -> int:
-    pinned.install_all(["eslint", "console"])
+    pinned.install_all(["eslint", "console", "java-loads"])  # javac checks the load programs with -Xlint -Werror
     older = set(LIST.read_text().split())
     by_file: dict[str, list[str]] = defaultdict(list)
     for name, complaint in complaints():

@@ -3,10 +3,10 @@
 
   tools/pinned.py [python|node|eslint|console|go|java|java:VERSION|kafka-tools|proxies|traefik|keycloak|framework:kafka|framework:flink|kafka]...
                                                                        without arguments everything before Traefik
-  tools/pinned.py [java-loads|librdkafka-load]...                      the load programs of the benchmarks
+  tools/pinned.py [java-loads|librdkafka-load|nats]...                 the load programs of the benchmarks, and the NATS server
 
 Quick when all is there. What is installed is written in tools/requirements.txt, tests/e2e/node/package.json, tools/eslint/package.json,
-src/console/package.json, tests/e2e/go/go.mod and each pom.xml below tests/e2e. Exit code 1, and the last line says why, when something
+src/console/package.json, each go.mod and each pom.xml below tests/e2e. Exit code 1, and the last line says why, when something
 cannot be had.
 """
 
@@ -95,8 +95,11 @@ def install_java_loads(directory: Path) -> None:
 def install_librdkafka_load(directory: Path) -> None:
     """The program is always optimized, whichever build of escd it measures."""
     directory.mkdir()
-    run("g++", "-std=c++20", "-O2", "-Wall", "-Wextra", "-Wshadow", "-Werror", "-pthread", "-o", directory / "load",
-        PERF / "rdkafka_load.cpp", "-lrdkafka")
+    run("g++", "-std=c++20", "-O2", "-pthread", "-o", directory / "load", PERF / "rdkafka_load.cpp", "-lrdkafka")
+
+
+def install_nats(directory: Path) -> None:
+    run("go", "build", "-o", f"{directory}/", ".", "tool", cwd=PERF / "nats")
 
 
 def install_proxies(directory: Path) -> None:
@@ -142,6 +145,7 @@ def install(what: str) -> None:
         "framework": (lambda directory: install_framework(directory, E2E / "frameworks" / version), [E2E / "frameworks" / version]),
         "java-loads": (install_java_loads, [PERF / "java"]),
         "librdkafka-load": (install_librdkafka_load, [PERF / "rdkafka_load.cpp"]),
+        "nats": (install_nats, [PERF / "nats"]),
         "proxies": (install_proxies, []),
         "traefik": (install_traefik, [Path(__file__)]),
         "keycloak": (install_keycloak, [Path(__file__)]),
@@ -152,7 +156,7 @@ def install(what: str) -> None:
     stamp = directory / ".installed"
     if stamp.exists() and stamp.read_text() == digest:
         return
-    if kind in ("node", "eslint", "console", "go"):  # their tools are in there
+    if kind in ("node", "eslint", "console", "go", "nats"):  # their tools are in there
         install("python")
     shutil.rmtree(directory, ignore_errors=True)
     act(directory)

@@ -24,4 +24,9 @@ endforeach
 # Of two processes, for perf/run --links.
 benchmarks += executable('link_round_trip', 'link_round_trip.cpp',
                          dependencies: [libraries['peer'], libraries['dpdk'], dep_fmt, threads], override_options: quickly_built)
+# tools/pinned.py builds the copy that the benchmarks run. This target subjects the source to the warnings and to clang-tidy.
+dep_rdkafka_c = dependency('rdkafka', required: false)
+if dep_rdkafka_c.found()
+  benchmarks += executable('rdkafka_load', '../rdkafka_load.cpp', dependencies: [dep_rdkafka_c, threads], override_options: quickly_built)
+endif
 alias_target('benchmarks', benchmarks)

@@ -25,6 +25,14 @@ def brokers_known_at(port: int) -> int:
 def real_kafka(directory: Path, nodes: int, settings: dict[str, object], java_options: tuple[str, ...] = ("-Xmx512m",),
                sasl_port: int | None = None) -> Iterator[list[int]]:
     """Its ports for clients. Data and logs are in `directory`. The first node also listens for SASL_PLAINTEXT at `sasl_port`."""
+    with kafka_brokers(directory, nodes, settings, java_options, sasl_port) as pid_by_port:
+        yield list(pid_by_port)
+
+
+@contextlib.contextmanager
+def kafka_brokers(directory: Path, nodes: int, settings: dict[str, object], java_options: tuple[str, ...],
+                  sasl_port: int | None = None) -> Iterator[dict[int, int]]:
+    """Works like real_kafka, but maps each port to the process id of its broker."""
     java = ["java", *java_options, "-cp", f"{install('kafka')}/*"]
     ports, controllers = free_ports(nodes), free_ports(nodes)
     voters = ",".join(f"{number}@127.0.0.1:{port}" for number, port in enumerate(controllers, 1))
@@ -48,4 +56,4 @@ def real_kafka(directory: Path, nodes: int, settings: dict[str, object], java_op
             check(all(process.poll() is None for process in processes) and not patience.ended(),
                   f"Kafka does not start: {''.join(file.with_suffix('.log').read_text()[-1000:] for file in files)}")
             time.sleep(0.2)
-        yield ports
+        yield {port: process.pid for port, process in zip(ports, processes, strict=True)}
