@@ -19,13 +19,14 @@ import dataclasses
 import itertools
 import json
 import math
-import os
 import subprocess
 import threading
 import time
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
+
+from servers import process_cpu_seconds
 
 from harness.cases import Skip
 from harness.programs import install
@@ -97,8 +98,7 @@ def create_topic(bootstrap: str, topic: str, partitions: int) -> None:
 
 
 def cpu_seconds(pids: Sequence[int]) -> float:
-    stats = (Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split() for pid in pids)
-    return sum(int(fields[11]) + int(fields[12]) for fields in stats) / os.sysconf("SC_CLK_TCK")
+    return sum(map(process_cpu_seconds, pids))
 
 
 def memory_mb(pid: int, field: str) -> float:
