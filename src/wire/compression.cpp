@@ -10,8 +10,10 @@
 #include <array>
 #include <cstring>
 #include <limits>
+#include <memory>
 
 #include "esc/base/assert.h"
+#include "fast_gzip.h"
 
 namespace esc::wire {
 
@@ -24,6 +26,17 @@ constexpr std::array<unsigned char, 8> kXerialMagic = {0x82, 'S', 'N', 'A', 'P',
 constexpr std::size_t kXerialHeaderBytes = 16;  // magic, int32 version, int32 lowest compatible version
 constexpr std::size_t kXerialBlockBytes = 32 * 1024;
 constexpr int kGzipWindowBits = 15 + 16;  // 16: gzip header and trailer instead of zlib's
+// A zstd compression context grows with the level and the input. A thread frees one that exceeds this size.
+constexpr std::size_t kZstdContextBytesMax = 2 * kMiB;
+
+// Each thread reuses its codec contexts, because creating one takes as long as processing a small batch.
+struct FreeCodecContext {
+  void operator()(LZ4F_dctx* context) const { LZ4F_freeDecompressionContext(context); }
+  void operator()(ZSTD_CCtx* context) const { ZSTD_freeCCtx(context); }
+  void operator()(ZSTD_DCtx* context) const { ZSTD_freeDCtx(context); }
+};
+template <typename Context>
+using CodecContext = std::unique_ptr<Context, FreeCodecContext>;
 
 const char* chars(const std::byte* bytes) {
   return reinterpret_cast<const char*>(bytes);
@@ -54,6 +67,7 @@ Outcome gzip_compress(int level, ByteView from, ByteSpan out) {
 }
 
 Outcome gzip_decompress(ByteView from, ByteSpan out) {
+  if (const auto plain = try_fast_gunzip(from, out)) return *plain;
   z_stream stream{};
   if (inflateInit2(&stream, kGzipWindowBits) != Z_OK) return std::unexpected(Errc::no_space);
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<std::byte*>(from.data()));
@@ -160,18 +174,29 @@ Outcome lz4_compress(int level, ByteView from, ByteSpan out) {
   return out.first(bytes);
 }
 
+// Returns true if the frame declares blocks of 64 KiB. Larger blocks make a context allocate up to 8 MiB.
+bool lz4_has_small_blocks(ByteView frame) {
+  constexpr std::size_t kBlockDescriptor = 5;
+  return frame.size() > kBlockDescriptor && frame[kBlockDescriptor] == std::byte{LZ4F_max64KB << 4};
+}
+
 Outcome lz4_decompress(ByteView from, ByteSpan out) {
-  LZ4F_dctx* context = nullptr;
-  if (LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION)) != 0) {
-    return std::unexpected(Errc::no_space);
+  thread_local CodecContext<LZ4F_dctx> context;
+  if (context == nullptr) {
+    LZ4F_dctx* created = nullptr;
+    if (LZ4F_isError(LZ4F_createDecompressionContext(&created, LZ4F_VERSION)) != 0)
+      return std::unexpected(Errc::no_space);
+    context.reset(created);
   }
+  bool small = true;
   std::size_t used = 0;
   Errc error = Errc::ok;
   while (!from.empty()) {
+    small = small && lz4_has_small_blocks(from);
     std::size_t produced = out.size() - used;
     std::size_t consumed = from.size();
     const std::size_t hint =
-        LZ4F_decompress(context, out.data() + used, &produced, from.data(), &consumed, nullptr);
+        LZ4F_decompress(context.get(), out.data() + used, &produced, from.data(), &consumed, nullptr);
     if (LZ4F_isError(hint) != 0) {
       error = Errc::corruption;
       break;
@@ -185,20 +210,29 @@ Outcome lz4_decompress(ByteView from, ByteSpan out) {
       break;
     }
   }
-  LZ4F_freeDecompressionContext(context);
+  if (error != Errc::ok || !small) context.reset();  // an error leaves the context inside a frame
   if (error != Errc::ok) return std::unexpected(error);
   return out.first(used);
 }
 
 Outcome zstd_compress(int level, ByteView from, ByteSpan out) {
-  const std::size_t bytes = ZSTD_compress(out.data(), out.size(), from.data(), from.size(), level);
+  thread_local CodecContext<ZSTD_CCtx> context;
+  if (context == nullptr) context.reset(ZSTD_createCCtx());
+  if (context == nullptr) return std::unexpected(Errc::no_space);
+  const std::size_t bytes =
+      ZSTD_compressCCtx(context.get(), out.data(), out.size(), from.data(), from.size(), level);
+  if (ZSTD_sizeof_CCtx(context.get()) > kZstdContextBytesMax) context.reset();
   if (ZSTD_isError(bytes) != 0) return std::unexpected(Errc::too_large);
   return out.first(bytes);
 }
 
 Outcome zstd_decompress(ByteView from, ByteSpan out) {
+  thread_local CodecContext<ZSTD_DCtx> context;
+  if (context == nullptr) context.reset(ZSTD_createDCtx());
+  if (context == nullptr) return std::unexpected(Errc::no_space);
   // One-shot: the output is the window, so a huge window in a frame header costs no memory.
-  const std::size_t bytes = ZSTD_decompress(out.data(), out.size(), from.data(), from.size());
+  const std::size_t bytes =
+      ZSTD_decompressDCtx(context.get(), out.data(), out.size(), from.data(), from.size());
   if (ZSTD_isError(bytes) == 0) return out.first(bytes);
   const bool too_large = ZSTD_getErrorCode(bytes) == ZSTD_error_dstSize_tooSmall;
   return std::unexpected(too_large ? Errc::too_large : Errc::corruption);

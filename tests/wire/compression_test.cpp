@@ -106,6 +106,8 @@ TEST(Compression, random_damage_is_survived) {
       auto damaged = packed;
       damaged[prng.below(damaged.size())] = static_cast<std::byte>(prng.next());
       (void)decompress(codec, damaged, out);
+      // The thread's context must keep no state from the damaged input.
+      ASSERT_EQ(as_text(decompress(codec, packed, out).value_or(ByteView())), text);
     }
   }
 }
