@@ -16,27 +16,8 @@ namespace {
 // interrupts. With two data cores on two CPUs, disk completions wait for a data core, which doubles the CPU
 // time per record and causes most of the tail latency.
 constexpr std::size_t kPhysicalCoresWithRoomMin = 2;
-
-std::size_t physical_core_count(const Topology& topology, const CpuSet& set) {
-  std::set<std::uint32_t> physical;
-  for (const Cpu& cpu : topology.cpus) {
-    if (set.contains(cpu.id)) physical.insert(cpu.physical_core);
-  }
-  return physical.size();
-}
-
-// Returns `set` plus the SMT siblings of its CPUs.
-CpuSet with_siblings(const Topology& topology, const CpuSet& set) {
-  std::set<std::uint32_t> physical;
-  for (const Cpu& cpu : topology.cpus) {
-    if (set.contains(cpu.id)) physical.insert(cpu.physical_core);
-  }
-  CpuSet all;
-  for (const Cpu& cpu : topology.cpus) {
-    if (physical.contains(cpu.physical_core)) all.add(cpu.id);
-  }
-  return all;
-}
+// With at least this many physical cores, each NUMA node reserves cores in proportion to its size.
+constexpr std::size_t kLargeMachineCoresMin = 16;
 
 // Explains why the requested CPUs cannot be used. Returns an empty string if they can.
 std::string why_unusable(const Topology& topology, const CpuSet& wanted) {
@@ -72,6 +53,8 @@ class Planner {
       place_pinned();
     }
     place_housekeeping();
+    place_io_workers();
+    decide_side_threads();
     explain_quota();
     return std::move(plan_);
   }
@@ -79,11 +62,14 @@ class Planner {
  private:
   Status check_request();
   void decide_core_count();
+  void reserve_housekeeping_cores();
   Status decide_pinning();
   Status decide_idle();
   void place_unpinned();
   void place_pinned();
   void place_housekeeping();
+  void place_io_workers();
+  void decide_side_threads();
   void explain_quota();
   void explain_pinned(const std::vector<Cpu>& chosen);
 
@@ -97,6 +83,7 @@ class Planner {
   const PlacementRequest& request_;
   const CpuSet allowed_;
   std::uint32_t cores_ = 0;
+  CpuSet reserved_;  // the result of reserve_housekeeping_cores()
   Plan plan_;
 };
 
@@ -153,17 +140,21 @@ void Planner::decide_core_count() {
   const CpuSet isolated = candidates() & topology_.isolated;
   std::size_t count = 0;
   if (!isolated.empty()) {
-    count = physical_core_count(topology_, isolated);
+    count = topology_.physical_cores(isolated);
     reason(
         fmt::format("Automatic: one data core per isolated physical core (CPUs {}).", isolated.to_string()));
   } else {
-    const std::size_t physical = physical_core_count(topology_, candidates());
+    const std::size_t physical = topology_.physical_cores(candidates());
     const bool slow_ones_help = !(allowed_ - candidates()).empty();
     const bool room =
         physical >= kPhysicalCoresWithRoomMin && request_.housekeeping_cpus.empty() && !slow_ones_help;
-    count = room ? physical - 1 : physical;
+    if (room && physical >= kLargeMachineCoresMin) reserve_housekeeping_cores();
+    const std::size_t spare = room ? std::max<std::size_t>(topology_.physical_cores(reserved_), 1) : 0;
+    count = physical - spare;
+    const std::string reserved = fmt::format(", and {} reserved for housekeeping",
+                                             spare == 1 ? "one is" : fmt::format("{} are", spare));
     reason(fmt::format("Automatic: {} physical core{} allowed{}.", physical, physical == 1 ? " is" : "s are",
-                       room ? ", and one is reserved for housekeeping" : ""));
+                       room ? reserved : ""));
   }
   if (topology_.quota) {
     const auto whole = static_cast<std::size_t>(std::max(1.0, topology_.quota->cpus()));
@@ -176,10 +167,21 @@ void Planner::decide_core_count() {
   cores_ = static_cast<std::uint32_t>(std::clamp<std::size_t>(count, 1, kCoresMax));
 }
 
+// Reserves the first physical cores of each NUMA node. On the first node, they include CPU 0.
+void Planner::reserve_housekeeping_cores() {
+  for (const std::uint32_t node : topology_.numa_nodes) {
+    const CpuSet cpus = allowed_ & topology_.cpus_of_node(node);
+    const std::size_t count =
+        (topology_.physical_cores(cpus) + kCoresPerHousekeepingCore / 2) / kCoresPerHousekeepingCore;
+    for (std::size_t i = 0; i < count; ++i)
+      reserved_ = reserved_ | topology_.with_siblings({(cpus - reserved_).first()});
+  }
+}
+
 // Returns the CPUs to which a data core may be pinned.
 CpuSet Planner::candidates() const {
   if (!request_.cpu_list.empty()) return request_.cpu_list;
-  const CpuSet rest = allowed_ - request_.housekeeping_cpus;
+  const CpuSet rest = allowed_ - request_.housekeeping_cpus - reserved_;
   const CpuSet all = rest.empty() ? allowed_ : rest;
   // One slow core would delay all others. `cores_` is 0 until the core count is decided.
   const CpuSet fast = all - topology_.slow;
@@ -261,7 +263,7 @@ std::uint32_t Planner::home_node(const CpuSet& set) const {
     if (preferred && by_node.contains(*preferred)) return *preferred;
   }
   for (const auto& [node, cpus] : by_node) {
-    if (physical_core_count(topology_, cpus) >= cores_) return node;
+    if (topology_.physical_cores(cpus) >= cores_) return node;
   }
   return by_node.begin()->first;
 }
@@ -298,6 +300,12 @@ void Planner::place_pinned() {
   // Adjacent data cores get adjacent CPUs.
   std::ranges::sort(chosen, {},
                     [](const Cpu& cpu) { return std::tuple(cpu.numa_node, cpu.l3_group, cpu.id); });
+  // Raft groups occupy the first data cores, so those belong on the preferred NUMA node.
+  if (!reserved_.empty()) {
+    const std::uint32_t home = home_node(candidates());
+    const auto first = std::ranges::find(chosen, home, &Cpu::numa_node);
+    std::rotate(chosen.begin(), first, chosen.end());
+  }
   std::map<std::uint32_t, std::uint32_t> users;  // physical core -> data cores on it
   for (const Cpu& cpu : chosen) ++users[cpu.physical_core];
   for (const Cpu& cpu : chosen) {
@@ -338,7 +346,7 @@ void Planner::explain_pinned(const std::vector<Cpu>& chosen) {
     warn(
         fmt::format("Some data cores share a physical core with another one (SMT): {} data cores, {} "
                     "physical cores. The second thread adds about 25% throughput and increases tail latency.",
-                    cores_, physical_core_count(topology_, plan_.data_cpus)));
+                    cores_, topology_.physical_cores(plan_.data_cpus)));
   }
   const CpuSet not_quiet = plan_.data_cpus - topology_.nohz_full;
   if (plan_.idle == IdleStrategy::spin && !topology_.nohz_full.empty() && !not_quiet.empty()) {
@@ -351,7 +359,7 @@ void Planner::explain_pinned(const std::vector<Cpu>& chosen) {
     reason(fmt::format("The preferred NUMA node is {} (the machine has {}).", home_node(candidates()),
                        topology_.numa_nodes.size()));
   }
-  if (nodes.size() > 1)
+  if (nodes.size() > 1 && reserved_.empty())  // an automatic plan of a large machine spans nodes by design
     warn(fmt::format("Data cores span {} NUMA nodes, which slows down messages between them.", nodes.size()));
   const std::pair<std::string_view, std::optional<std::uint32_t>> devices[] = {
       {"WAL device", topology_.wal_numa_node},
@@ -380,7 +388,7 @@ void Planner::place_housekeeping() {
   } else {
     // Prefer free physical cores, then SMT siblings of data cores, unused isolated CPUs and shared CPUs.
     const CpuSet balanced = allowed_ - topology_.isolated;
-    for (const CpuSet& set : {balanced - with_siblings(topology_, pinned), balanced - pinned,
+    for (const CpuSet& set : {balanced - topology_.with_siblings(pinned), balanced - pinned,
                               allowed_ - pinned, balanced, allowed_}) {
       if (set.empty()) continue;
       plan_.housekeeping_cpus = set;
@@ -396,14 +404,36 @@ void Planner::place_housekeeping() {
     }
   }
   reason(fmt::format("Housekeeping threads run on CPUs {}.", plan_.housekeeping_cpus.to_string()));
-  // I/O workers should run on the NUMA nodes of the data cores.
+}
+
+// Kernel workers copy from the memory of their data core, so they should run on its NUMA node.
+void Planner::place_io_workers() {
   CpuSet near;
-  for (const Cpu& cpu : topology_.cpus) {
-    const bool local = std::ranges::any_of(
-        plan_.cores, [&](const CorePlacement& core) { return core.numa_node == cpu.numa_node; });
-    if (local && plan_.housekeeping_cpus.contains(cpu.id)) near.add(cpu.id);
+  for (const std::uint32_t node : topology_.numa_nodes) {
+    const CpuSet cpus = topology_.cpus_of_node(node);
+    if (cpus.intersects(plan_.data_cpus)) near = near | (cpus & plan_.housekeeping_cpus);
   }
   plan_.io_worker_cpus = near.empty() ? plan_.housekeeping_cpus : near;
+  for (CorePlacement& core : plan_.cores) {
+    // Only a node with reserved cores is known to have enough CPUs for its workers.
+    const CpuSet local = plan_.io_worker_cpus & topology_.cpus_of_node(core.numa_node);
+    core.io_worker_cpus = core.pinned && local.intersects(reserved_) ? local : plan_.io_worker_cpus;
+  }
+}
+
+// Gives each pool one thread per physical core that the data cores leave free. If the data cores take all
+// CPUs or the whole quota, the pools still grow with their number.
+void Planner::decide_side_threads() {
+  const auto beyond_data_cores = [this](std::size_t all) { return all - std::min<std::size_t>(all, cores_); };
+  const std::size_t housekeeping = topology_.physical_cores(plan_.housekeeping_cpus);
+  std::size_t spare =
+      plan_.housekeeping_cpus.intersects(plan_.data_cpus)
+          ? beyond_data_cores(topology_.physical_cores(plan_.housekeeping_cpus | plan_.data_cpus))
+          : housekeeping;
+  if (topology_.quota)
+    spare = std::min(spare, beyond_data_cores(static_cast<std::size_t>(topology_.quota->cpus())));
+  const auto wanted = std::max<std::size_t>({spare, cores_ / kCoresPerHousekeepingCore, 1});
+  plan_.side_threads = static_cast<std::uint32_t>(std::min<std::size_t>({wanted, housekeeping, cores_}));
 }
 
 void Planner::explain_quota() {

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "esc/topo/placement.h"
+#include "esc/topo/unused.h"
 
 namespace esc::topo {
 namespace {
@@ -73,13 +74,16 @@ std::string format_plan(const Topology& topology, const Plan& plan) {
   line("Idle strategy", to_string(plan.idle));
   line("Housekeeping CPUs", plan.housekeeping_cpus.to_string());
   line("io worker CPUs", plan.io_worker_cpus.to_string());
-  text +=
-      fmt::format("\n{:>5}  {:<12}  {:>4}  {:<8}  {}\n", "CORE", "CPU", "NODE", "ISOLATED", "PHYSICAL CORE");
+  line("Side threads",
+       fmt::format("{0} for compression, and {0} for handshakes if a listener uses TLS", plan.side_threads));
+  text += fmt::format("\n{:>5}  {:<12}  {:>4}  {:<8}  {:<13}  {}\n", "CORE", "CPU", "NODE", "ISOLATED",
+                      "PHYSICAL CORE", "IO WORKER CPUS");
   for (const CorePlacement& core : plan.cores) {
-    text += fmt::format("{:>5}  {:<12}  {:>4}  {:<8}  {}\n", core.core,
+    text += fmt::format("{:>5}  {:<12}  {:>4}  {:<8}  {:<13}  {}\n", core.core,
                         core.pinned ? std::to_string(core.cpu) : plan.data_cpus.to_string(), core.numa_node,
                         core.isolated ? "yes" : "no",
-                        !core.pinned ? "floating" : (core.shares_physical_core ? "shared" : "own"));
+                        !core.pinned ? "floating" : (core.shares_physical_core ? "shared" : "own"),
+                        core.io_worker_cpus.to_string());
   }
   text += "\n";
   for (const auto& sentence : plan.reasons) text += "- " + sentence + "\n";
@@ -92,9 +96,9 @@ std::string format_plan_json(const Topology& topology, const Plan& plan, std::st
   for (const CorePlacement& core : plan.cores) {
     cores += fmt::format(
         "{}\n    {{\"core\": {}, \"pinned\": {}, \"cpu\": {}, \"numa_node\": {}, \"isolated\": {}, "
-        "\"shares_physical_core\": {}}}",
+        "\"shares_physical_core\": {}, \"io_worker_cpus\": {}}}",
         cores.empty() ? "" : ",", core.core, core.pinned, core.pinned ? std::to_string(core.cpu) : "null",
-        core.numa_node, core.isolated, core.shares_physical_core);
+        core.numa_node, core.isolated, core.shares_physical_core, json_set(core.io_worker_cpus));
   }
   std::string text = "{\n";
   text += fmt::format("  \"pin\": {},\n  \"idle\": {},\n", json_text(to_string(plan.pin)),
@@ -105,6 +109,7 @@ std::string format_plan_json(const Topology& topology, const Plan& plan, std::st
                   json_set(plan.data_cpus), json_set(plan.housekeeping_cpus), json_set(plan.io_worker_cpus));
   text += fmt::format("  \"reasons\": {},\n  \"warnings\": {},\n", json_list(plan.reasons),
                       json_list(plan.warnings));
+  text += fmt::format("  \"side_threads\": {},\n", plan.side_threads);
   text += more;
   text += fmt::format(
       "  \"machine\": {{\"online_cpus\": {}, \"allowed_cpus\": {}, \"isolated_cpus\": {}, \"packages\": {}, "
@@ -115,6 +120,24 @@ std::string format_plan_json(const Topology& topology, const Plan& plan, std::st
       node_json(topology.wal_numa_node), node_json(topology.data_numa_node),
       node_json(topology.nic_numa_node));
   return text;
+}
+
+std::string format_unused(const std::vector<UnusedPart>& parts) {
+  std::string text = parts.empty() ? "\nUnused capacity: none\n" : "\nUnused capacity:\n";
+  for (const UnusedPart& part : parts)
+    text += fmt::format("{} {}\n  -> {}\n", part.by_design ? '-' : '!', part.cause, part.fix);
+  return text;
+}
+
+std::string format_unused_json(const std::vector<UnusedPart>& parts) {
+  std::string list;
+  for (const UnusedPart& part : parts) {
+    list +=
+        fmt::format("{}\n    {{\"kind\": {}, \"cpus\": {}, \"cause\": {}, \"fix\": {}, \"by_design\": {}}}",
+                    list.empty() ? "" : ",", json_text(part.kind), json_set(part.cpus), json_text(part.cause),
+                    json_text(part.fix), part.by_design);
+  }
+  return "  \"unused\": [" + list + "],\n";
 }
 
 }  // namespace esc::topo

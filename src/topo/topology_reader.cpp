@@ -20,10 +20,15 @@ struct HwlocDelete {
 };
 using HwlocTopology = std::unique_ptr<hwloc_topology, HwlocDelete>;
 
-Result<HwlocTopology> load_hwloc() {
+Result<HwlocTopology> load_hwloc(const std::string& synthetic) {
   hwloc_topology_t raw = nullptr;
   if (hwloc_topology_init(&raw) != 0) return fail(Errc::io_error, "hwloc cannot be initialized");
   HwlocTopology topology(raw);
+  if (!synthetic.empty()) {
+    if (hwloc_topology_set_synthetic(raw, synthetic.c_str()) != 0 || hwloc_topology_load(raw) != 0)
+      return fail(Errc::invalid_argument, "hwloc rejects the synthetic topology " + synthetic);
+    return topology;
+  }
   // RESTRICT_TO_CPUBINDING has an effect only together with IS_THISSYSTEM; without it hwloc ignores taskset.
   const unsigned long flags = HWLOC_TOPOLOGY_FLAG_RESTRICT_TO_CPUBINDING | HWLOC_TOPOLOGY_FLAG_IS_THISSYSTEM;
   if (hwloc_topology_set_flags(raw, flags) != 0 || hwloc_topology_load(raw) != 0) {
@@ -93,7 +98,7 @@ CpuSet ids_of(const std::vector<Cpu>& cpus) {
 }  // namespace
 
 Result<Topology> read_topology(const TopologyQuery& query) {
-  auto hwloc = load_hwloc();
+  auto hwloc = load_hwloc(query.synthetic);
   if (!hwloc) return std::unexpected(hwloc.error());
   Topology topology;
   add_cpus(hwloc->get(), topology);
@@ -103,7 +108,7 @@ Result<Topology> read_topology(const TopologyQuery& query) {
   topology.isolated = read_cpu_list(cpu_files + "isolated");
   topology.nohz_full = read_cpu_list(cpu_files + "nohz_full");
   topology.slow = read_slow_cpus(query.root, topology.online);
-  topology.affinity = own_affinity(visible);
+  topology.affinity = query.synthetic.empty() ? own_affinity(visible) : visible;
   const CgroupLimits limits = read_cgroup_limits(query.root);
   topology.cgroup_cpus = limits.cpus.value_or(topology.online);
   topology.quota = limits.quota;

@@ -267,6 +267,12 @@ TEST(Placement, every_plan_of_random_machines_keeps_its_promises) {
     EXPECT_TRUE(machine.allowed().contains_all(plan->housekeeping_cpus));
     EXPECT_FALSE(plan->io_worker_cpus.empty());
     EXPECT_TRUE(plan->housekeeping_cpus.contains_all(plan->io_worker_cpus));
+    for (const CorePlacement& core : plan->cores) {
+      EXPECT_FALSE(core.io_worker_cpus.empty());
+      EXPECT_TRUE(plan->io_worker_cpus.contains_all(core.io_worker_cpus));
+    }
+    EXPECT_GE(plan->side_threads, 1u);
+    EXPECT_LE(plan->side_threads, plan->cores.size());
     if (plan->pin != PinMode::off) {
       EXPECT_EQ(plan->data_cpus.count(), plan->cores.size());
     }

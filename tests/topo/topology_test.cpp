@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 #include <sched.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -11,6 +13,7 @@
 #include "../../src/topo/cgroup.h"
 #include "../../src/topo/core_kinds.h"
 #include "../../src/topo/device.h"
+#include "esc/topo/disks.h"
 #include "esc/topo/placement.h"
 
 namespace esc::topo {
@@ -48,6 +51,39 @@ TEST_F(FakeRoot, cgroup_v2_takes_the_nearest_cpuset_and_the_smallest_quota) {
   EXPECT_EQ(limits.cpus->to_string(), "0-3");
   ASSERT_TRUE(limits.quota.has_value());
   EXPECT_DOUBLE_EQ(limits.quota->cpus(), 2.0);
+}
+
+TEST_F(FakeRoot, member_disks_are_found_below_device_mapper_md_and_partitions) {
+  EXPECT_TRUE(disks_of_directory(root_, root_).empty());
+  const auto link = [this](const std::string& from, const std::string& device) {
+    const fs::path path = root_ + "/sys/" + from;
+    fs::create_directories(path.parent_path());
+    fs::create_directory_symlink(root_ + "/sys/block/" + device, path);
+  };
+  struct stat info{};
+  ASSERT_EQ(::stat(root_.c_str(), &info), 0);
+  link("dev/block/" + std::to_string(major(info.st_dev)) + ":" + std::to_string(minor(info.st_dev)), "dm-0");
+  write("/sys/block/dm-0/dm/name", "vg-data\n");
+  write("/sys/block/md0/md/level", "raid0\n");
+  for (const std::string part : {"md0/md0p1", "sda/sda1", "sda/sda2"})
+    write("/sys/block/" + part + "/partition", "1\n");
+  for (const std::string disk : {"md0", "sda", "sdb", "sdc"}) {
+    write("/sys/block/" + disk + "/queue/write_cache", disk == "sdc" ? "write through\n" : "write back\n");
+    write("/sys/block/" + disk + "/queue/fua", disk == "md0" || disk == "sdb" ? "1\n" : "0\n");
+  }
+  write("/sys/block/sdd/numa_node", "1\n");
+  link("block/dm-0/slaves/md0p1", "md0/md0p1");
+  for (const std::string member : {"sda/sda1", "sda/sda2", "sdb", "sdc", "sdd"})
+    link("block/md0/slaves/" + fs::path(member).filename().string(), member);
+  const std::vector<MemberDisk> disks = disks_of_directory(root_, root_ + "/not/created");
+  ASSERT_EQ(disks.size(), 4u);
+  EXPECT_EQ(disks[0].name, "sda");
+  EXPECT_EQ(disks[0].stack, "md0 (raid0) in dm-0 (vg-data)");
+  EXPECT_EQ(disks[0].cache, WriteCache::without_fua);
+  EXPECT_EQ(disks[1].cache, WriteCache::with_fua);
+  EXPECT_EQ(disks[2].cache, WriteCache::write_through);
+  EXPECT_EQ(disks[3].cache, WriteCache::unknown);
+  EXPECT_EQ(numa_node_of_directory(root_, root_), 1u);
 }
 
 TEST_F(FakeRoot, the_smallest_memory_limit_of_all_groups_counts) {

@@ -17,6 +17,8 @@ namespace esc::topo {
 // The maximum number of data cores per node. The limit exists because the number of queues between cores
 // grows quadratically with the number of cores.
 inline constexpr std::uint32_t kCoresMax = 64;
+// A large machine reserves one physical core in this many for kernel workers and side threads.
+inline constexpr std::uint32_t kCoresPerHousekeepingCore = 8;
 
 enum class PinMode : std::uint8_t {
   off,      // the kernel schedules the data cores over the allowed CPUs
@@ -51,6 +53,7 @@ struct CorePlacement {
   std::uint32_t numa_node = 0;        // NUMA node of `cpu`, or of the first allowed CPU if not pinned
   bool shares_physical_core = false;  // an SMT sibling runs another data core
   bool isolated = false;              // the kernel keeps other tasks away (isolcpus)
+  CpuSet io_worker_cpus{};            // this core's part of Plan::io_worker_cpus; never empty
 };
 
 struct Plan {
@@ -61,6 +64,9 @@ struct Plan {
   CpuSet housekeeping_cpus;  // never empty; may overlap data_cpus on small machines
   // The CPUs for io_uring's kernel worker threads (IORING_REGISTER_IOWQ_AFF). The set is never empty.
   CpuSet io_worker_cpus;
+  // The size of the thread pool for large compressed batches, and of the pool for TLS handshakes and password
+  // checks. It never exceeds the number of data cores, which bounds the pools' memory.
+  std::uint32_t side_threads = 1;
   std::vector<std::string> reasons;   // explanations of the plan, one sentence each
   std::vector<std::string> warnings;  // problems that do not prevent startup
 };

@@ -48,6 +48,11 @@ struct Topology {
 
   // Returns the CPUs that are online, in the affinity mask and in the cgroup's cpuset.
   [[nodiscard]] CpuSet allowed() const;
+  // Returns the number of physical cores that have a CPU in `set`.
+  [[nodiscard]] std::size_t physical_cores(const CpuSet& set) const;
+  // Returns `set` plus the SMT siblings of its CPUs.
+  [[nodiscard]] CpuSet with_siblings(const CpuSet& set) const;
+  [[nodiscard]] CpuSet cpus_of_node(std::uint32_t numa_node) const;
   // Returns the CPU with this id, or null if there is none.
   [[nodiscard]] const Cpu* find(std::uint32_t cpu) const;
 };
@@ -57,6 +62,7 @@ struct TopologyQuery {
   std::string wal_dir{};      // optional
   std::string listen_host{};  // optional; the listener's IP address
   std::string root{};         // prefix for /sys and /proc, which tests set to their own directory
+  std::string synthetic{};    // for tests, a machine in hwloc's notation, such as "pack:2 core:8 pu:2"
 };
 
 // Adds the isolated CPUs (isolcpus=) to the process's affinity mask, because the kernel's default mask
