@@ -40,8 +40,9 @@ foreach module : modules
 endforeach
 # A program apart from its module, because the thread sanitizer builds it too, and little else.
 side_thread = executable('test_side_thread', side_thread_test, '../src/shard/side_thread.cpp',
-                         dependencies: [libraries['io'], dep_gtest, threads], include_directories: include,
-                         override_options: quickly_built)
+                         '../src/wire/compression.cpp', '../src/wire/fast_gzip.cpp', '../src/wire/record_batch.cpp',
+                         dependencies: [libraries['io'], dep_lz4, dep_zstd, dep_zlib, dep_snappy, dep_gtest, threads],
+                         include_directories: include, override_options: quickly_built)
 test('side_thread', side_thread, protocol: 'gtest', suite: 'unit')
 # The specification of transactions. Its searches need the optimiser, under sanitizers too.
 subdir('transaction_model')

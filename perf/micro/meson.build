@@ -7,6 +7,7 @@ micro_benches = {
   'zero_copy': ['io'],
   'crc32c': ['base'],
   'codec': ['wire'],
+  'decompression': ['shard', 'io', 'wire'],
   'index': ['store'],
   'dedup': ['dedup'],
   'wal': ['wal'],

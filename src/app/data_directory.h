@@ -21,6 +21,11 @@ struct NodeIdentity {
 // Returns the absolute path of the admin socket. Any process that can open it is an administrator.
 [[nodiscard]] std::string own_socket(const Config& config);
 
+// Returns the number of Raft groups in a new data directory if the configuration sets none.
+[[nodiscard]] inline std::uint32_t default_raft_groups(const Config& config, std::uint32_t cores) {
+  return config.cluster.configured() ? kClusterGroupsDefault : cores;
+}
+
 class DataDirectory {
  public:
   // Creates missing directories, takes the lock, and reads or writes `node.toml`. A new directory gets

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <vector>
 
+#include "capacity.h"
 #include "datagram_path.h"
 #include "esc/base/text.h"
 #include "esc/io/own_addresses.h"
@@ -131,8 +132,13 @@ int examine(const Config& config, const topo::Topology& topology, const Result<t
   std::vector<Finding> findings = check_start(config, topology, cores);
   check_access_of_owner(config, findings);
   std::ranges::move(check_certificate_expiry(config), std::back_inserter(findings));
+  std::ranges::move(check_disks(config), std::back_inserter(findings));
   findings.push_back(evaluate_cpus(plan));
-  if (plan) evaluate_datagram_path(config, *plan, findings);
+  if (plan) {
+    std::ranges::transform(unused_capacity(config, topology, *plan), std::back_inserter(findings),
+                           evaluate_unused);
+    evaluate_datagram_path(config, *plan, findings);
+  }
   evaluate_names(config, findings);
   fmt::print("{}", json ? document(findings) : table(findings));
   const Grade worst = std::ranges::max(findings, {}, &Finding::grade).grade;

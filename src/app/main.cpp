@@ -4,6 +4,7 @@
 #include <cstring>
 #include <string>
 
+#include "capacity.h"
 #include "changed_settings.h"
 #include "datagram_path.h"
 #include "doctor.h"
@@ -70,8 +71,10 @@ int run(int argc, char** argv) {
   }
   if (command->action == app::Action::print_plan) {
     const std::string network = app::format_network_plan(*config, *plan, command->json);
-    print(stdout, command->json ? topo::format_plan_json(*topology, *plan, network)
-                                : topo::format_plan(*topology, *plan) + network);
+    const auto unused = app::unused_capacity(*config, *topology, *plan);
+    print(stdout, command->json
+                      ? topo::format_plan_json(*topology, *plan, network + topo::format_unused_json(unused))
+                      : topo::format_plan(*topology, *plan) + network + topo::format_unused(unused));
     return start_would_succeed(*config, *topology, *plan) ? 0 : 2;
   }
   if (command->action == app::Action::check_config) {

@@ -213,8 +213,8 @@ obs::LoggerOptions logger_options(const Config& config, int fd, obs::RecentLog& 
           .recent = &recent};
 }
 
-io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::uint64_t descriptors,
-                             obs::Scope& metrics) {
+io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::uint32_t core,
+                             std::uint64_t descriptors, obs::Scope& metrics) {
   io::LoopOptions options;
   options.connections_max = connections_of_core(descriptors, static_cast<std::uint32_t>(plan.cores.size()),
                                                 config.tuning.limits.connections_max);
@@ -224,7 +224,7 @@ io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::
   if (may_poll_cards(config, plan)) options.poll_cards = options.sleep_max = kCardPolling;
   options.polls_card = &metrics.gauge(
       "esc_polls_card", "1 if the data core busy-polls a network card while it spins, otherwise 0.");
-  options.worker_cpus = plan.io_worker_cpus.to_vector();
+  options.worker_cpus = plan.cores[core].io_worker_cpus.to_vector();
   if (!config.tuning.net.zero_copy_send) options.zero_copy_bytes_min = 0;
   options.data_directory = config.data_dir;
   options.log_directory = config.wal_dir;

@@ -22,7 +22,7 @@ namespace esc::app {
 
 [[nodiscard]] obs::LoggerOptions logger_options(const Config& config, int fd, obs::RecentLog& recent);
 // `descriptors` is the limit of open files of the process.
-[[nodiscard]] io::LoopOptions loop_options(const Config& config, const topo::Plan& plan,
+[[nodiscard]] io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::uint32_t core,
                                            std::uint64_t descriptors, obs::Scope& metrics);
 [[nodiscard]] shard::ShardOptions shard_options(const Config& config, const NodeIdentity& identity,
                                                 const topo::Plan& plan, std::uint32_t core);

@@ -161,7 +161,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
   ports = open_datagram_path(config, plan, log);
   for (std::uint32_t core = 0; core < cores; ++core) {
     obs::Scope& metrics = registry.scope({{"cluster", identity.cluster_id}, {"core", std::to_string(core)}});
-    io::LoopOptions of_loop = loop_options(config, plan, descriptors, metrics);
+    io::LoopOptions of_loop = loop_options(config, plan, core, descriptors, metrics);
     if (core < ports.size()) of_loop.port = ports[core].get();
     auto loop = io::UringLoop::create(of_loop);
     if (!loop) return std::unexpected(std::move(loop.error()));
@@ -179,18 +179,18 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     shards.push_back(std::make_unique<shard::Shard>(options, *loops.back(), files, *mesh, logger.source(name),
                                                     metrics, control));
   }
-  const auto thread_beside = [&](const char* name) {
-    return std::make_unique<shard::SideThread>(
-        cores, [this, name] { prepare_housekeeping_thread(name, plan.housekeeping_cpus); });
+  const auto start_pool = [&](const char* name, std::uint32_t threads) {
+    return std::make_unique<shard::SideThreadPool>(
+        cores, threads, [this, name] { prepare_housekeeping_thread(name, plan.housekeeping_cpus); });
   };
-  side_thread = thread_beside("esc-side");
+  side_thread = start_pool("esc-side", plan.side_threads);
   control.side_thread = side_thread.get();
   if (!certificates->in_use().empty()) {
-    handshake_thread = thread_beside("esc-tls");
+    handshake_thread = start_pool("esc-tls", plan.side_threads);
     control.handshake_thread = handshake_thread.get();
   }
-  if (config.cluster.nodes.size() >= 2) {  // other nodes may use TLS regardless of the local peer.tls
-    link_thread = thread_beside("esc-links");
+  if (config.cluster.nodes.size() >= 2) {      // other nodes may use TLS regardless of the local peer.tls
+    link_thread = start_pool("esc-links", 1);  // the number of peer handshakes does not grow with the load
     control.link_thread = link_thread.get();
   }
   return {};
@@ -242,7 +242,7 @@ Status NodeParts::read_certificates(const NodeIdentity& identity) {
 
 Status NodeParts::open() {
   const auto cores = static_cast<std::uint32_t>(plan.cores.size());
-  auto opened = DataDirectory::open(config, config.cluster.configured() ? kClusterGroupsDefault : cores);
+  auto opened = DataDirectory::open(config, default_raft_groups(config, cores));
   if (!opened) return std::unexpected(std::move(opened.error()));
   const NodeIdentity& identity = directory.emplace(std::move(*opened)).identity();
   if (directory->is_new()) report_new_data();

@@ -71,9 +71,9 @@ struct NodeParts {
   std::vector<std::unique_ptr<io::UringLoop>> loops;
   std::unique_ptr<shard::Mesh> mesh;
   std::vector<std::unique_ptr<shard::Shard>> shards;
-  std::unique_ptr<shard::SideThread> side_thread;  // uses the shards' memory, so it is destroyed first
-  std::unique_ptr<shard::SideThread> handshake_thread;
-  std::unique_ptr<shard::SideThread> link_thread;
+  std::unique_ptr<shard::SideThreadPool> side_thread;  // uses the shards' memory, so it is destroyed first
+  std::unique_ptr<shard::SideThreadPool> handshake_thread;
+  std::unique_ptr<shard::SideThreadPool> link_thread;
   std::unique_ptr<ops::HttpServer> admin;  // reads registry and state
 
  private:

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "config_value.h"
+#include "data_directory.h"
 #include "descriptors.h"
 #include "esc/base/assert.h"
 
@@ -227,7 +228,7 @@ std::string_view to_string(Grade grade) {
 std::vector<Finding> evaluate_machine(const Config& config, std::size_t cores, const MachineFacts& facts) {
   const auto count = static_cast<std::uint32_t>(cores);
   std::vector<Finding> findings{evaluate_kernel(facts), evaluate_io_uring(facts)};
-  const std::uint32_t usual = config.cluster.configured() ? kClusterGroupsDefault : count;
+  const std::uint32_t usual = default_raft_groups(config, count);
   const std::uint64_t logs = (config.groups == 0 ? usual : config.groups) * config.tuning.wal.bytes_max;
   for (const StoragePlace& place : facts.places)
     findings.push_back(

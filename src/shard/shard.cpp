@@ -118,7 +118,7 @@ void Shard::send_to_side_thread(broker::SideCall& call) {
   run_on_side_thread(apart ? control_.handshake_thread : control_.side_thread, call);
 }
 
-void Shard::run_on_side_thread(SideThread* thread, broker::SideCall& call) {
+void Shard::run_on_side_thread(SideThreadPool* thread, broker::SideCall& call) {
   if (thread != nullptr) return thread->give(options_.core, loop_, call);
   call.run(call);
   call.done(call, broker_);
@@ -126,7 +126,8 @@ void Shard::run_on_side_thread(SideThread* thread, broker::SideCall& call) {
 
 std::uint32_t Shard::take_side_calls() {
   std::uint32_t work = 0;
-  for (SideThread* const thread : {control_.side_thread, control_.handshake_thread, control_.link_thread}) {
+  for (SideThreadPool* const thread :
+       {control_.side_thread, control_.handshake_thread, control_.link_thread}) {
     if (thread == nullptr) continue;
     for (broker::SideCall* call : thread->take(options_.core)) {
       call->done(*call, broker_);
@@ -155,7 +156,7 @@ io::Env Shard::env_of_clients() {
           .prng = env_.prng};
 }
 
-void Shard::give_away(SideThread* thread, tls::Step& step) {
+void Shard::give_away(SideThreadPool* thread, tls::Step& step) {
   struct Handshake : broker::SideCall {
     tls::Step* step = nullptr;
   };

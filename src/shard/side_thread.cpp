@@ -2,24 +2,33 @@
 
 #include <utility>
 
+#include "esc/base/assert.h"
+
 namespace esc::shard {
 
-SideThread::SideThread(std::uint32_t cores, std::function<void()> prepare)
-    : returned_(cores), thread_([this, prepare = std::move(prepare)] {
-        prepare();
-        run();
-      }) {}
+SideThreadPool::SideThreadPool(std::uint32_t cores, std::uint32_t threads,
+                               const std::function<void()>& prepare)
+    : returned_(cores) {
+  ESC_ASSERT(threads > 0);
+  threads_.reserve(threads);
+  for (std::uint32_t i = 0; i < threads; ++i) {
+    threads_.emplace_back([this, prepare] {
+      prepare();
+      run();
+    });
+  }
+}
 
-SideThread::~SideThread() {
+SideThreadPool::~SideThreadPool() {
   {
     const std::lock_guard lock(mutex_);
     ends_ = true;
   }
-  wake_.notify_one();
-  thread_.join();
+  wake_.notify_all();
+  for (std::thread& thread : threads_) thread.join();
 }
 
-void SideThread::give(CoreId core, io::Loop& loop, broker::SideCall& call) {
+void SideThreadPool::give(CoreId core, io::Loop& loop, broker::SideCall& call) {
   {
     const std::lock_guard lock(mutex_);
     given_.push_back({core, &loop, &call});
@@ -27,15 +36,15 @@ void SideThread::give(CoreId core, io::Loop& loop, broker::SideCall& call) {
   wake_.notify_one();
 }
 
-std::vector<broker::SideCall*> SideThread::take(CoreId core) {
+std::vector<broker::SideCall*> SideThreadPool::take(CoreId core) {
   Returned& here = returned_[core.value()];
   if (!here.any.load(std::memory_order_relaxed)) return {};  // the mutex synchronizes `calls`
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(here.mutex);
   here.any.store(false, std::memory_order_relaxed);
   return std::exchange(here.calls, {});
 }
 
-void SideThread::run() {
+void SideThreadPool::run() {
   std::unique_lock lock(mutex_);
   while (true) {
     wake_.wait(lock, [this] { return ends_ || !given_.empty(); });
@@ -44,12 +53,17 @@ void SideThread::run() {
     given_.pop_front();
     lock.unlock();
     next.call->run(*next.call);
+    complete(next);
     lock.lock();
-    Returned& home = returned_[next.core.value()];
-    home.calls.push_back(next.call);
-    home.any.store(true, std::memory_order_relaxed);
-    next.loop->wake();
   }
+}
+
+void SideThreadPool::complete(const Given& given) {
+  Returned& home = returned_[given.core.value()];
+  const std::lock_guard lock(home.mutex);
+  home.calls.push_back(given.call);
+  home.any.store(true, std::memory_order_relaxed);
+  given.loop->wake();  // under the lock, because the core may destroy its loop after take()
 }
 
 }  // namespace esc::shard

@@ -83,6 +83,19 @@ TEST_F(Compressed, what_a_connection_sends_behind_a_long_batch_stays_behind_it) 
   EXPECT_EQ(offsets, (std::vector<std::int64_t>{0, 1, 2, 3}));
 }
 
+TEST_F(Compressed, batches_keep_their_order_if_side_threads_finish_in_reverse) {
+  const std::vector<std::byte> batch = batch_of(world, Codec::zstd, 100'000);
+  for (int i = 0; i < 3; ++i) world.ask_produce(batch);
+  std::vector<SideCall*> calls;
+  ASSERT_TRUE(world.turn_until([&] {
+    world.broker->do_work(world.clock.now());
+    for (SideCall* call : std::exchange(world.aside, {})) calls.push_back(call);
+    return calls.size() == 3;
+  }));
+  world.aside.assign(calls.rbegin(), calls.rend());
+  for (std::int64_t offset = 0; offset < 3; ++offset) EXPECT_EQ(world.produced().base_offset, offset);
+}
+
 // Clients leave them out and send the others again.
 TEST_F(Compressed, every_record_without_a_key_is_named) {
   using Alter = wire::IncrementalAlterConfigsRequest;

@@ -87,8 +87,8 @@ struct LinkedNode {
   NodeControl control;
   Errand client;
   Errand link;
-  SideThread clients{1, [] {}};
-  SideThread links{1, [] {}};
+  SideThreadPool clients{1, 1, [] {}};
+  SideThreadPool links{1, 1, [] {}};
   std::unique_ptr<Shard> shard;
 };
 

@@ -33,7 +33,7 @@ namespace esc::shard {
 
 struct PeerHandoff;
 class PeerListener;
-class SideThread;
+class SideThreadPool;
 
 enum class MessageKind : std::uint8_t { run, reply, adopt, peer };
 
@@ -73,11 +73,11 @@ struct NodeControl {
   // wall clock.
   static constexpr WallMs kOwnClock = INT64_MIN;
   std::atomic<WallMs> clocks{kOwnClock};  // set by the core that owns Raft group 0
-  SideThread* side_thread = nullptr;      // runs slow calls; if null, they run on the data cores
+  SideThreadPool* side_thread = nullptr;  // runs slow calls; if null, they run on the data cores
   // Runs the TLS handshakes of clients, which would otherwise delay requests on the data cores.
-  SideThread* handshake_thread = nullptr;
+  SideThreadPool* handshake_thread = nullptr;
   // Runs the TLS handshakes with other nodes, so that these do not queue behind client handshakes.
-  SideThread* link_thread = nullptr;
+  SideThreadPool* link_thread = nullptr;
   // The eventfd on which the main thread sleeps, or -1 if there is none. Shards write to it to report state
   // changes.
   int main_wake_fd = -1;
@@ -190,9 +190,9 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
 
   void pin();
   [[nodiscard]] io::Env env_of_clients();
-  void run_on_side_thread(SideThread* thread, broker::SideCall& call);
+  void run_on_side_thread(SideThreadPool* thread, broker::SideCall& call);
   // Runs one step of a TLS handshake on `thread`.
-  void give_away(SideThread* thread, tls::Step& step);
+  void give_away(SideThreadPool* thread, tls::Step& step);
   [[nodiscard]] Status open_groups();
   // Compares this node's Raft group count with the cluster's. Returns false if the process must restart now.
   [[nodiscard]] bool follow_group_count();

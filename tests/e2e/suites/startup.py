@@ -8,7 +8,7 @@ import sys
 import time
 from pathlib import Path
 
-from harness.cases import check, check_equal, eventually, test
+from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import Cluster
 from harness.protocol import RawClient
 from harness.records import batch_of
@@ -193,6 +193,26 @@ def the_plan_is_printed_without_starting(context):
         code, out, errors = run_to_end(context.escd, "--data", str(context.dir / "data"), "--print-plan", "--profile",
                                        profile, "--kafka", "127.0.0.1:0")
         check_equal(code, 0, f"--profile {profile} ({errors})")
+
+
+@test()
+def the_plan_and_the_doctor_report_data_cores_without_a_raft_group(context: Context) -> None:
+    server = context.server()
+    options = ["--data", str(server.data_dir), "--kafka", "127.0.0.1:0", "--cores", "16", "--output", "json"]
+
+    def causes(*more: str) -> list[str]:
+        code, out, errors = run_to_end(context.escd, "--print-plan", *options, *more)
+        check_equal(code, 0, f"exit code ({errors})")
+        return [part["cause"] for part in json.loads(out)["unused"] if part["kind"] == "raft_groups"]
+
+    check_equal(causes(), [], "a new single node has one Raft group per data core")
+    check("11 of 16 data cores" in causes("--raft-groups", "5")[0], "the configured number counts")
+    server.start("--cores", "1")
+    check_equal(server.stop(), 0, "exit code")
+    stored = causes()
+    check_equal(len(stored), 1, "the number in the data directory counts")
+    findings = json.loads(run_to_end(context.escd, "doctor", *options)[1])
+    check_equal([each["grade"] for each in findings if each["says"] == stored[0]], ["advice"], "the finding of the doctor")
 
 
 @test()
