@@ -9,15 +9,16 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from search import direct_read_rate, forget, stored
 from servers import Servers, steal_percent
 from stock_clients import Workload, run_load
 from usage import Metrics, Usage, count_enters, device_flushes, enters_in, proc_field, received_between, received_bytes, total
 
 from harness.protocol import RawClient
+from search import direct_read_rate, forget, stored
 
 RECORD_BYTES = 1024
 TOPIC_WARM_UP_S = 0.5
+CLIENT_WARM_UP_S = 0.25  # excluded from rates and latencies, but included in acked_events and in the usage
 JVM_WARM_UP_FACTOR = 3
 POLL_S = 0.1
 TIMEOUT_S = 120
@@ -106,7 +107,7 @@ def produce(partitions: int, arguments: Sequence[str], servers: Servers, tls: bo
         bench.warm_up(arguments)
         before = settled_peer_bytes(servers) if followers else {}
         usage = Usage(servers)
-        metrics = bench.run("produce", arguments, servers.options.duration)
+        metrics = bench.run("produce", arguments, servers.options.duration, warm_up=CLIENT_WARM_UP_S)
         received = received_between(before, settled_peer_bytes(servers)) if followers else None
         metrics |= usage.per(metrics["acked_events"])
     if received is not None:

@@ -70,7 +70,7 @@ class Table:
         for key, limit in limits.items():
             self.add(name, key[:-4], (metrics or {}).get(key[:-4]), limit, key.endswith("_max"))
         for metric in shown:
-            if metric not in limited and metric in (metrics or {}):
+            if metrics and metric in metrics and metric not in limited:
                 self.add(name, metric, metrics[metric])
         if metrics is None and not limits:
             self.add(name, "ran", None, 1)

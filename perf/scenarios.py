@@ -7,9 +7,10 @@ from functools import partial
 
 from clients import hold_idle, kill_leader
 from loads import consume_from_disk, count_flushes, count_system_calls, drain_backlog, fetch_idle, produce, produce_in_cycles, produce_with
-from search import search_all
 from servers import Servers, steal_percent, stolen_and_all_ticks
 from usage import Metrics
+
+from search import search_all
 
 IDLE_S = 10
 
