@@ -68,6 +68,12 @@ LIBRARY_BANS = [
     (re.compile(r"\bthrow\b(?!\s*\()"), "throw: fallible calls return Result or std::expected"),
     (re.compile(r"__builtin_prefetch\((?!line\);)"), "__builtin_prefetch: use esc::prefetch, whose calls the compiler does not drop"),
 ]
+# Names of lower layers that a module must not use, in source files or headers.
+MODULE_BANS = {
+    "broker": (re.compile(r"\b(store|wal)::|\besc/(store|wal)/|\b(frame_ring|FrameRing|EntryRecord|TailCache\w*|\w*tail_cache\w*)\b"
+                          r"|(\.|->)(wal|ring|tail|backlog)\(\)|\bpartition(\.|->)log\(\)"),
+               "the store, the WAL or the frame ring: use replica::PartitionReader"),
+}
 BANNED_TEXT = [
     (re.compile(r"\b(TODO|FIXME|XXX|HACK)\b"), "an unfinished note: finish it, or open an issue"),
     (re.compile(r"(?<![\w.$}])/(work|home|Users|root)/[A-Za-z]"), "a machine-specific path"),
@@ -168,6 +174,16 @@ def check_purity(path, text, code):
         for pattern, what in LIBRARY_BANS:
             if pattern.search(line):
                 yield Finding(path, number, f"banned: {what}")
+
+
+def check_module_bans(path: Path, text: str, code: str) -> Iterator[Finding]:
+    module = module_of(path)
+    if module not in MODULE_BANS:
+        return
+    pattern, what = MODULE_BANS[module]
+    for number, (line, stripped) in enumerate(zip(text.split("\n"), code.split("\n"), strict=True), 1):
+        if pattern.search(line if INCLUDE.match(line) else stripped):
+            yield Finding(path, number, f"{module} must not use {what}")
 
 
 def check_awaits(path, code):
@@ -271,6 +287,7 @@ def check_tree(root):
         code = strip_comments_and_strings(text)
         findings += check_includes(path, text)
         findings += check_purity(path, text, code)
+        findings += check_module_bans(path, text, code)
         findings += check_awaits(path, code)
         if path.parts[0] != "tests":
             findings += check_function_lengths(path, code)

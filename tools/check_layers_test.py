@@ -54,6 +54,11 @@ class PlantedViolations(unittest.TestCase):
         self.write("src/wal/deep/wal.cpp", '#include "../../io/private.h"\n')
         self.assert_found("src/wal/deep/wal.cpp:1", "private header")
 
+    def test_the_broker_does_not_use_storage_directly(self) -> None:
+        lines = ['#include "esc/wal/log.h"', "store::ReadOp op;", "auto a = group.ring();", "auto b = partition->log();"]
+        self.write("include/esc/broker/peek.h", "\n".join(["#pragma once", *lines, "auto c = context.log();  // store::ReadOp"]))
+        self.assertEqual([line.split(":")[1] for line in self.findings() if "PartitionReader" in line], ["2", "3", "4", "5"])
+
     def test_linking_upward(self):
         self.write("src/wal/meson.build", "module_sources = files('wal.cpp')\nmodule_needs = ['replica']\n")
         self.assert_found("src/wal/meson.build", "links replica")

@@ -24,4 +24,4 @@ module_sources = files(
   'api/raise_groups.cpp', 'api/reassignments.cpp', 'api/denials.cpp', 'api/sasl.cpp', 'api/shown_settings.cpp', 'api/status_sections.cpp', 'api/topics.cpp',
   'api/transactional_producers.cpp', 'api/transactions.cpp', 'api/upgrade.cpp', 'api/users.cpp', 'api/write_txn_markers.cpp',
 )
-module_needs = ['base', 'obs', 'wire', 'dedup', 'auth', 'io', 'coord', 'store', 'peer', 'txn', 'replica']
+module_needs = ['base', 'obs', 'wire', 'dedup', 'auth', 'io', 'coord', 'peer', 'txn', 'replica']

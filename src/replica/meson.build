@@ -3,7 +3,7 @@ module_sources = files(
     'state_machine.cpp', 'timekeeper.cpp', 'waiters.cpp',
     'log/checkpoint_format.cpp', 'log/checkpointer.cpp', 'log/file_saver.cpp', 'log/frame_ring.cpp', 'log/readable.cpp',
     'log/replicated_log.cpp', 'log/replicated_log_core.cpp', 'log/state_file.cpp', 'log/state_format.cpp', 'log/state_saver.cpp',
-    'partitions/compactor.cpp', 'partitions/expiry.cpp', 'partitions/partition.cpp', 'partitions/partition_set.cpp',
+    'partitions/compactor.cpp', 'partitions/expiry.cpp', 'partitions/partition.cpp', 'partitions/partition_reader.cpp', 'partitions/partition_set.cpp',
     'partitions/scrub.cpp', 'partitions/segment_writer.cpp', 'partitions/tail_cache.cpp',
     'memory/deduper.cpp', 'memory/event_ids.cpp', 'memory/id_files.cpp', 'memory/derived_state.cpp',
     'memory/producer_map.cpp', 'memory/producer_state.cpp', 'memory/producer_table.cpp', 'memory/producers.cpp',

@@ -289,12 +289,8 @@ PartitionId RaftGroup::partition_max() const {
   return parts_->partitions.highest_id().now();
 }
 
-void RaftGroup::pin() {
-  parts_->partitions.pin();
-}
-
-void RaftGroup::unpin() {
-  parts_->partitions.unpin();
+PartitionReader RaftGroup::reader(PartitionId id) const {
+  return {*parts_, find(id)};
 }
 
 bool RaftGroup::in_tail_cache(const Partition& partition, Offset offset) const {
@@ -304,19 +300,6 @@ bool RaftGroup::in_tail_cache(const Partition& partition, Offset offset) const {
 TailCacheRead RaftGroup::read_tail_cache(const Partition& partition, Offset offset, ByteSpan into,
                                          Offset until) const {
   return parts_->tail_cache.read(partition, offset, into, until);
-}
-
-std::uint64_t RaftGroup::tail_bytes_from(const Partition& partition, Offset offset, std::uint64_t limit,
-                                         Offset until) const {
-  return parts_->tail_cache.bytes_from(partition, offset, limit, until);
-}
-
-const EntryRecord* RaftGroup::tail_at_time(const Partition& partition, WallMs timestamp, Offset from) const {
-  return parts_->tail_cache.at_time(partition, timestamp, from);
-}
-
-WallMs RaftGroup::max_timestamp(const Partition& partition) const {
-  return parts_->tail_cache.max_timestamp(partition);
 }
 
 EpochEnd RaftGroup::end_of_epoch(const Partition& partition, std::int32_t epoch) const {

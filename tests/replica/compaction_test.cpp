@@ -194,15 +194,27 @@ TEST(Compaction, readers_get_what_it_left_though_memory_has_more) {
         partition, store::testing::make_keyed_batch(Offset(0), records, wire::Codec::none, -1).bytes));
     ASSERT_EQ(world.commit_one(*leader, kSecond), Errc::ok);
   }
+  const auto offset_at = [&](WallMs timestamp) {
+    std::vector<std::byte> scratch(64 * kKiB);
+    std::optional<Errc> result;
+    TimeLookup lookup;
+    lookup.timestamp = timestamp;
+    lookup.scratch = scratch;
+    lookup.context = &result;
+    lookup.done = [](TimeLookup& op, Errc code) { *static_cast<std::optional<Errc>*>(op.context) = code; };
+    group.reader(kLogged).find_time(lookup);
+    EXPECT_TRUE(world.run_until([&] { return result == Errc::ok; }, kSecond));
+    return lookup.found.offset;
+  };
   EXPECT_TRUE(group.in_tail_cache(partition, Offset(0)));
-  EXPECT_NE(group.tail_at_time(partition, 1'500'000), nullptr);
-  EXPECT_EQ(group.max_timestamp(partition), 2'000'000);
+  EXPECT_EQ(offset_at(1'500'000), Offset(0));
+  EXPECT_EQ(group.reader(kLogged).max_timestamp(), 2'000'000);
   ASSERT_TRUE(world.run_until([&] { return group.stats().compaction.records_removed > 0; }, 10 * kSecond));
   EXPECT_FALSE(group.in_tail_cache(partition, Offset(0)));
   EXPECT_TRUE(group.in_tail_cache(partition, Offset(99)));
-  EXPECT_EQ(group.tail_at_time(partition, 1'500'000), nullptr);
-  EXPECT_EQ(group.max_timestamp(partition), 1'000'099);
-  EXPECT_EQ(group.tail_at_time(partition, 1'000'099)->last_offset, Offset(99));
+  EXPECT_EQ(offset_at(1'500'000), Offset(-1));
+  EXPECT_EQ(group.reader(kLogged).max_timestamp(), 1'000'099);
+  EXPECT_EQ(offset_at(1'000'099), Offset(99));
 }
 
 }  // namespace

@@ -272,25 +272,18 @@ struct World : RaftGroupObserver, RaftGroupOwner {
   Bytes read(Partition& partition, Offset offset) {
     Bytes buffer(read_bytes);
     if (offset >= partition.high_watermark()) return {};
-    if (group->in_tail_cache(partition, offset)) {
-      buffer.resize(group->read_tail_cache(partition, offset, buffer).bytes);
-      ++tail_reads;
-      return buffer;
-    }
-    ++file_reads;
     struct Ended {
       bool ended = false;
       Errc code = Errc::ok;
     } result;
-    store::ReadOp op;
+    PartitionRead op;
     op.offset = offset;
     op.buffer = buffer;
     op.context = &result;
-    op.done = [](store::ReadOp& done, Errc code) { *static_cast<Ended*>(done.context) = {true, code}; };
-    group->pin();
-    partition.log().read(op);
-    EXPECT_TRUE(turn_until([&] { return result.ended; }));
-    group->unpin();
+    op.done = [](PartitionRead& done, Errc code) { *static_cast<Ended*>(done.context) = {true, code}; };
+    const bool copied = group->reader(partition.id()).read(op);
+    ++(copied ? tail_reads : file_reads);
+    EXPECT_TRUE(copied || turn_until([&] { return result.ended; }));
     EXPECT_EQ(result.code, Errc::ok) << partition.log().last_error();
     return {op.bytes.begin(), op.bytes.end()};
   }

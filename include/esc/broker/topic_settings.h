@@ -64,7 +64,7 @@ void apply_to(const TopicSettings& settings, replica::Partition& partition);
 
 // Returns the size and age at which segments roll. These values are replicated through the partition's Raft
 // log, so that all replicas roll at the same offsets.
-[[nodiscard]] store::RollRules roll_rules(const TopicSettings& settings);
+[[nodiscard]] replica::RollRules roll_rules(const TopicSettings& settings);
 
 // Returns the settings for recompressing a batch that uses `codec`, or nullopt to store the batch as it is.
 [[nodiscard]] std::optional<wire::CompressionSettings> compression_of(const TopicSettings& settings,

@@ -31,6 +31,9 @@
 namespace esc::replica {
 
 using TopicId = std::array<std::byte, 16>;
+// Topic settings that the broker passes to a partition.
+using RollRules = store::RollRules;
+using CompactionRules = store::CompactionRules;
 
 // The replicated properties of a partition. Only the segment rolling limits can change after creation. A
 // change is a Raft log entry and applies to the batches that follow it.
@@ -163,6 +166,8 @@ class Partition {
   [[nodiscard]] Offset log_start_offset() const {
     return std::max(log_->log_start_offset(), log_start_wanted_);
   }
+  // Returns the total size of the segment files.
+  [[nodiscard]] std::uint64_t stored_bytes() const { return log_->bytes(); }
   [[nodiscard]] bool deleted() const { return deleted_; }
 
   [[nodiscard]] const Retention& retention() const { return retention_; }

@@ -29,6 +29,7 @@
 #include "esc/replica/node_record.h"
 #include "esc/replica/participant.h"
 #include "esc/replica/partition.h"
+#include "esc/replica/partition_reader.h"
 #include "esc/replica/raft_group_observer.h"
 #include "esc/replica/raft_group_options.h"
 #include "esc/replica/raft_group_stats.h"
@@ -176,21 +177,15 @@ class RaftGroup final {
   // Returns the highest partition id ever created in this Raft group, including deleted partitions.
   [[nodiscard]] PartitionId partition_max() const;
 
+  // Returns a reader of the partition's committed records.
+  [[nodiscard]] PartitionReader reader(PartitionId id) const;
   // Copies whole committed batches from memory to `into`, starting with the one that contains `offset`. Stops
-  // at the first batch that does not fit or that begins at or after `until`.
+  // at the first batch that does not fit or that begins at or after `until`. The simulator and the tests use
+  // this method to check a replica without I/O.
   [[nodiscard]] TailCacheRead read_tail_cache(const Partition& partition, Offset offset, ByteSpan into,
                                               Offset until = Offset(INT64_MAX)) const;
   // Returns true if read_tail_cache() can serve `offset`, which must be below the high watermark.
   [[nodiscard]] bool in_tail_cache(const Partition& partition, Offset offset) const;
-  // Returns the size of the committed batches in memory from `offset` to `until`. Stops counting at `limit`.
-  [[nodiscard]] std::uint64_t tail_bytes_from(const Partition& partition, Offset offset, std::uint64_t limit,
-                                              Offset until = Offset(INT64_MAX)) const;
-  // Returns the first batch in memory whose maximum timestamp is at least `timestamp`, or null. Skips batches
-  // that end before `from` or before the log start offset.
-  [[nodiscard]] const EntryRecord* tail_at_time(const Partition& partition, WallMs timestamp,
-                                                Offset from = Offset(0)) const;
-  // Returns the highest timestamp of the committed records, or -1 if there are none.
-  [[nodiscard]] WallMs max_timestamp(const Partition& partition) const;
   // Returns the end offset of a leader epoch.
   [[nodiscard]] EpochEnd end_of_epoch(const Partition& partition, std::int32_t epoch) const;
   // Returns the number of tracked idempotent producers.
@@ -204,9 +199,6 @@ class RaftGroup final {
   // Reports a checksum failure in stored data. `what` names the file and position. In a cluster of three or
   // more nodes, the replica is resynchronized once the other members can continue without it.
   void report_damage(std::string_view what);
-  // Call pin() before an asynchronous read and unpin() after it, to keep deleted partitions alive meanwhile.
-  void pin();
-  void unpin();
 
   // --- event loop and status ---
 
@@ -239,6 +231,7 @@ class RaftGroup final {
   // Returns null on a standalone node.
   [[nodiscard]] const peer::LinkOptions* link_options() const;
   [[nodiscard]] const wal::Log& wal() const;
+  [[nodiscard]] std::uint64_t wal_bytes() const { return wal().live_bytes(); }
   [[nodiscard]] const raft::Core& core() const;
   [[nodiscard]] const FrameRing& ring() const;
   // Returns the replica's incarnation, or 0 on a standalone node. The incarnation is a random id that is

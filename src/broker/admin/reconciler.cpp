@@ -121,7 +121,7 @@ void Reconciler::plan_changes(replica::RaftGroup& group, RaftGroupState& state) 
 
 void Reconciler::plan_topic(replica::RaftGroup& group, const TopicView& view, RaftGroupState& state) {
   const replica::Topic& topic = *view.topic;
-  const store::RollRules rules = roll_rules(view.settings);
+  const replica::RollRules rules = roll_rules(view.settings);
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     const replica::PartitionAssignment& assignment = topic.partitions[i];
     if (assignment.group != group.id()) continue;

@@ -101,7 +101,7 @@ std::vector<Row> collect(Broker& broker) {
     if (group == nullptr) continue;
     for (const replica::Partition* partition : group->partitions()) {
       rows.push_back({id, partition->identity().topic, partition->identity().index,
-                      static_cast<std::int64_t>(partition->log().bytes())});
+                      static_cast<std::int64_t>(partition->stored_bytes())});
     }
   }
   return rows;

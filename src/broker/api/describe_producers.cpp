@@ -93,7 +93,7 @@ std::vector<Found> collect(CoreContext& context, std::span<const Asked> asked) {
     const replica::Partition* partition = group->find(asked[at].partition);
     Found& found = all.emplace_back();
     found.at = at;
-    found.code = check_reader(*group, partition, -1);
+    found.code = check_reader(*group, partition != nullptr, -1);
     if (found.code == wire::ErrorCode::none) found.producers = group->producers_of(*partition);
   }
   return all;

@@ -5,13 +5,12 @@
 #include "esc/wire/api/list_offsets.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "../core/scatter.h"
 #include "../fetch/failed_read.h"
 #include "../handlers.h"
 #include "../requests/respond.h"
-#include "esc/wire/compression.h"
-#include "esc/wire/record_batch.h"
 
 namespace esc::broker {
 namespace {
@@ -27,9 +26,7 @@ struct OffsetItem {
   bool committed_only = false;
   Offset until{INT64_MAX};  // timestamp lookups report only offsets below this
   wire::ErrorCode code = wire::ErrorCode::none;
-  std::int64_t found_timestamp = -1;
-  Offset offset{-1};
-  std::int32_t found_epoch = -1;
+  replica::TimedOffset found;
   wire::ListOffsetsResponse::Partition* answer = nullptr;
   OffsetItem* next = nullptr;
 };
@@ -38,8 +35,8 @@ struct OffsetsCall : Part<OffsetItem> {
   std::span<replica::CommitWaiter> led;  // leadership confirmations, indexed by Raft group
   OffsetItem* cursor = nullptr;
   ByteSpan scratch;
-  store::TimeOp lookup;
-  store::ReadOp read;
+  replica::TimeLookup lookup;
+  bool starting = false;  // true inside find_time() until the lookup finishes
 };
 
 struct OffsetsState : Scatter<OffsetsCall> {
@@ -53,14 +50,7 @@ void run_offsets(Call& base, Broker& broker);
 void on_led(replica::CommitWaiter& waiter, Errc code);
 void continue_lookup(CoreContext& context, OffsetsCall& call);
 bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item);
-void on_found(store::TimeOp& lookup, Errc code);
-void on_batch_read(store::ReadOp& read, Errc code);
-void next_item(OffsetsCall& call);
-void find_in_files(OffsetsCall& call, replica::Partition& partition, Offset from);
-void find_in_tail_cache(replica::RaftGroup& group, const replica::Partition& partition, ByteSpan scratch,
-                        OffsetItem& item);
-ByteSpan second_half(ByteSpan scratch);
-bool find_in_batch(wire::BatchView batch, Offset from, ByteSpan scratch, OffsetItem& item);
+void on_found(replica::TimeLookup& lookup, Errc code);
 
 }  // namespace
 
@@ -114,11 +104,11 @@ bool is_by_time(const OffsetItem& item) {
 void respond_to_offsets(Broker& broker, Request& request) {
   const auto& state = *static_cast<OffsetsState*>(request.state);
   for (const OffsetItem& item : state.items) {
-    const bool told = item.offset < item.until;
+    const replica::TimedOffset found = item.found.offset < item.until ? item.found : replica::TimedOffset{};
     item.answer->error_code = item.code;
-    item.answer->timestamp = told ? item.found_timestamp : -1;
-    item.answer->offset = told ? item.offset.value() : -1;
-    item.answer->leader_epoch = told ? item.found_epoch : -1;
+    item.answer->timestamp = found.timestamp;
+    item.answer->offset = found.offset.value();
+    item.answer->leader_epoch = found.leader_epoch;
   }
   broker.request_manager().respond(request, state.response);
 }
@@ -158,10 +148,10 @@ void continue_lookup(CoreContext& context, OffsetsCall& call) {
 
 // Looks up one item. Returns false if it has started an asynchronous lookup.
 bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item) {
-  replica::RaftGroup& group = *context.group(item.group);
-  replica::Partition* partition = group.find(item.partition);
+  const replica::RaftGroup& group = *context.group(item.group);
+  const replica::PartitionReader reader = group.reader(item.partition);
   const auto epoch = static_cast<std::int32_t>(group.term().value());
-  item.code = check_reader(group, partition, item.leader_epoch);
+  item.code = check_reader(group, reader.exists(), item.leader_epoch);
   if (item.code == wire::ErrorCode::none && !is_led(call, item.group))
     item.code = wire::ErrorCode::not_leader_or_follower;
   if (item.code != wire::ErrorCode::none) return true;
@@ -169,118 +159,42 @@ bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item) {
     item.code = wire::ErrorCode::unsupported_version;
     return true;
   }
+  const replica::PartitionBounds bounds = reader.bounds();
   if (item.timestamp == wire::kEarliestLocalTimestamp) item.timestamp = wire::kEarliestTimestamp;
   if (item.timestamp == wire::kEarliestTimestamp || item.timestamp == wire::kLatestTimestamp) {
     const bool earliest = item.timestamp == wire::kEarliestTimestamp;
-    const Offset end = item.committed_only ? partition->last_stable_offset() : partition->high_watermark();
-    item.offset = earliest ? partition->log_start_offset() : end;
-    item.found_epoch = epoch;
+    const Offset end = item.committed_only ? bounds.last_stable : bounds.high_watermark;
+    item.found.offset = earliest ? bounds.log_start : end;
+    item.found.leader_epoch = epoch;
     return true;
   }
-  if (item.committed_only) item.until = partition->last_stable_offset();
-  if (item.timestamp == wire::kMaxTimestamp) item.timestamp = group.max_timestamp(*partition);
+  if (item.committed_only) item.until = bounds.last_stable;
+  if (item.timestamp == wire::kMaxTimestamp) item.timestamp = reader.max_timestamp();
   if (item.timestamp < 0 || call.scratch.empty()) return true;
-  group.pin();
-  find_in_files(call, *partition, Offset(0));
-  return false;
-}
-
-void on_found(store::TimeOp& lookup, Errc code) {
-  auto& call = *static_cast<OffsetsCall*>(lookup.context);
-  OffsetItem& item = *call.cursor;
-  replica::RaftGroup& group = *call.owner->context().group(item.group);
-  replica::Partition* partition = group.find(item.partition);
-  if (partition == nullptr) {
-    item.code = wire::ErrorCode::unknown_topic_or_partition;
-  } else if (code != Errc::ok) {
-    item.code = failed_read(call.owner->context(), item.group, item.partition, code);
-  } else if (lookup.offset.value() < 0) {
-    find_in_tail_cache(group, *partition, call.scratch, item);
-  } else {
-    item.offset = lookup.offset;
-    item.found_timestamp = lookup.found_timestamp;
-    item.found_epoch = static_cast<std::int32_t>(group.term().value());
-    call.read = store::ReadOp{};
-    call.read.offset = lookup.offset;
-    call.read.buffer = call.scratch.first(call.scratch.size() / 2);
-    call.read.context = &call;
-    call.read.done = &on_batch_read;
-    partition->log().read(call.read);
-    return;
-  }
-  next_item(call);
-}
-
-// Searches the batch that the time index pointed to. Keeps the index's result if the batch is too large for
-// the buffer or has been deleted.
-void on_batch_read(store::ReadOp& read, Errc code) {
-  auto& call = *static_cast<OffsetsCall*>(read.context);
-  OffsetItem& item = *call.cursor;
-  const auto batch = wire::BatchView::parse(read.bytes);
-  if (code == Errc::ok && batch) {
-    replica::Partition* const partition = call.owner->context().group(item.group)->find(item.partition);
-    const bool found = find_in_batch(*batch, call.lookup.from, second_half(call.scratch), item);
-    if (!found && partition != nullptr)
-      return find_in_files(call, *partition, Offset(batch->last_offset()).next());
-  } else if (code == Errc::corruption || code == Errc::io_error) {
-    item.code = failed_read(call.owner->context(), item.group, item.partition, code);
-  }
-  next_item(call);
-}
-
-void next_item(OffsetsCall& call) {
-  call.owner->context().group(call.cursor->group)->unpin();
-  call.cursor = call.cursor->next;
-  continue_lookup(call.owner->context(), call);
-}
-
-void find_in_files(OffsetsCall& call, replica::Partition& partition, Offset from) {
-  call.lookup = store::TimeOp{};
-  call.lookup.timestamp = call.cursor->timestamp;
-  call.lookup.from = from;
+  call.lookup.timestamp = item.timestamp;
   call.lookup.scratch = call.scratch;
   call.lookup.context = &call;
   call.lookup.done = &on_found;
-  partition.log().find_time(call.lookup);
+  call.starting = true;
+  reader.find_time(call.lookup);
+  return !std::exchange(call.starting, false);
 }
 
-void find_in_tail_cache(replica::RaftGroup& group, const replica::Partition& partition, ByteSpan scratch,
-                        OffsetItem& item) {
-  Offset from = partition.log_start_offset();
-  while (const replica::EntryRecord* entry = group.tail_at_time(partition, item.timestamp, from)) {
-    const auto batch = wire::BatchView::parse(ByteView(entry->body, entry->body_bytes));
-    if (!batch || find_in_batch(*batch, from, second_half(scratch), item)) return;
-    from = entry->last_offset.next();
+void on_found(replica::TimeLookup& lookup, Errc code) {
+  auto& call = *static_cast<OffsetsCall*>(lookup.context);
+  CoreContext& context = call.owner->context();
+  OffsetItem& item = *call.cursor;
+  if (!context.group(item.group)->reader(item.partition).exists()) {
+    item.code = wire::ErrorCode::unknown_topic_or_partition;
+  } else if (code != Errc::ok) {
+    item.code = failed_read(context, item.group, item.partition, code);
+  } else {
+    item.found = lookup.found;
   }
-}
-
-ByteSpan second_half(ByteSpan scratch) {
-  return scratch.subspan(scratch.size() / 2);
-}
-
-// Finds the first record at or after both `from` and the requested time, in a batch whose maximum timestamp
-// qualifies. Returns false if the matching records were deleted. If the records do not fit in `scratch`, uses
-// the first offset, from which a consumer misses nothing.
-bool find_in_batch(wire::BatchView batch, Offset from, ByteSpan scratch, OffsetItem& item) {
-  item.offset = std::max(Offset(batch.base_offset()), from);
-  item.found_timestamp = batch.max_timestamp();
-  item.found_epoch = batch.leader_epoch();
-  if (batch.log_append_time()) return true;  // all records have the same timestamp
-  const auto plain = wire::batch_records(batch, scratch);
-  if (!plain) return true;
-  wire::RecordIterator records(*plain, batch.record_count());
-  while (const auto record = records.next()) {
-    const std::int64_t at = batch.base_timestamp() + record->timestamp_delta;
-    const Offset offset(batch.base_offset() + record->offset_delta);
-    if (at < item.timestamp || offset < from) continue;
-    item.offset = offset;
-    item.found_timestamp = at;
-    return true;
-  }
-  item.offset = Offset(-1);
-  item.found_timestamp = -1;
-  item.found_epoch = -1;
-  return false;
+  // After a lookup without I/O, the caller's loop continues, so the stack does not grow with each partition.
+  if (std::exchange(call.starting, false)) return;
+  call.cursor = item.next;
+  continue_lookup(context, call);
 }
 
 }  // namespace

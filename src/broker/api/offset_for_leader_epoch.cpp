@@ -60,7 +60,7 @@ void finish_epochs(Broker& broker, Request& request) {
 void visit(EpochPart& call, EpochItem& item) {
   const replica::RaftGroup& group = *call.owner->context().group(item.group);
   const replica::Partition* partition = group.find(item.partition);
-  item.code = check_reader(group, partition, item.current_epoch);
+  item.code = check_reader(group, partition != nullptr, item.current_epoch);
   if (item.code == wire::ErrorCode::none) item.found = group.end_of_epoch(*partition, item.epoch);
 }
 

@@ -14,27 +14,29 @@ namespace {
 constexpr std::size_t kReadBytesMin = 4096;  // a smaller file read is not worth starting
 constexpr std::size_t kSearchScratchBytes = 256 * kKiB;
 
+replica::PartitionReader reader_of(CoreContext& context, const FetchItem& item) {
+  return context.group(item.group)->reader(item.partition);
+}
+
 // Fills in offsets and errors. Returns the bytes that a read would find, up to `limit`.
 std::uint64_t inspect(CoreContext& context, const FetchCall& call, FetchItem& item, std::uint64_t limit) {
-  replica::RaftGroup& group = *context.group(item.group);
-  replica::Partition* partition = group.find(item.partition);
-  item.code = check_reader(group, partition, item.leader_epoch);
+  const replica::PartitionReader reader = reader_of(context, item);
+  item.code = check_reader(*context.group(item.group), reader.exists(), item.leader_epoch);
   if (item.code != wire::ErrorCode::none) {
     item.high_watermark = item.last_stable = item.log_start = Offset(-1);
     return 0;
   }
-  item.high_watermark = partition->high_watermark();
+  const replica::PartitionBounds bounds = reader.bounds();
+  item.high_watermark = bounds.high_watermark;
   const bool is_injected = context.options().injected_bug == InjectedBug::stable_is_high_watermark;
-  item.last_stable = is_injected ? item.high_watermark : partition->last_stable_offset();
-  item.log_start = partition->log_start_offset();
+  item.last_stable = is_injected ? item.high_watermark : bounds.last_stable;
+  item.log_start = bounds.log_start;
   item.until = call.reader == replica::Readers::of_committed ? item.last_stable : item.high_watermark;
   if (item.offset < item.log_start || item.offset > item.high_watermark) {
     item.code = wire::ErrorCode::offset_out_of_range;
   }
   if (item.code != wire::ErrorCode::none || item.offset >= item.until) return 0;
-  if (group.in_tail_cache(*partition, item.offset))
-    return group.tail_bytes_from(*partition, item.offset, limit, item.until);
-  return limit;  // assume that the segment files have enough data
+  return reader.estimate_bytes(item.offset, item.until, limit);
 }
 
 // --- waiting --------------------------------------------------------------------------------------------
@@ -57,56 +59,29 @@ void end_read(Broker& broker, FetchCall& call);
 void read_from(Broker& broker, FetchCall& call, FetchItem* first);
 bool begin_searches(Broker& broker, FetchCall& call);
 
-ByteView batches_before(Offset until, ByteView records) {
-  wire::BatchIterator batches(records);
-  ByteView rest = records;
-  for (auto batch = batches.next(); batch && Offset(batch->base_offset()) < until; batch = batches.next())
-    rest = batches.rest();
-  return records.first(records.size() - rest.size());
-}
-
-// Lists the aborted transactions that overlap the records read. The list starts at the first transactional
-// batch, because compaction removes markers and the transactional attribute (0x10) together, oldest first. A
-// range without its marker would make the client skip records that the producer committed later.
+// Lists the aborted transactions that overlap the records read. Drops the records if that is not possible.
 void list_aborted(CoreContext& context, FetchCall& call, FetchItem& item) {
-  const replica::Partition* const partition = context.group(item.group)->find(item.partition);
-  if (partition == nullptr) item.records = {};
-  if (partition == nullptr || item.records.empty() ||
-      partition->memory().transactions.known_until == Offset(0))
-    return;
-  const replica::PartitionTransactions& transactions = partition->memory().transactions;
-  std::optional<Offset> from;
-  Offset until;
-  wire::BatchIterator batches(item.records);
-  while (const auto batch = batches.next()) {
-    if (!from && batch->transactional()) from = Offset(batch->base_offset());
-    until = Offset(batch->next_offset());
-  }
-  if (!from) return;
-  if (*from < transactions.forgotten_until) {  // compacted or deleted while they were read
-    item.records = {};
-    return;
-  }
+  if (item.records.empty()) return;
+  const replica::PartitionReader reader = reader_of(context, item);
+  const auto aborted = reader.exists() ? reader.aborted_in(item.records) : std::nullopt;
+  if (!aborted) item.records = {};
+  if (!aborted || aborted->empty()) return;
   std::vector<AbortedRange> ranges;
-  transactions.each_aborted(*from, until, [&](const replica::AbortedTransaction& aborted) {
-    ranges.push_back({aborted.producer, aborted.first.value()});
-  });
-  if (ranges.empty()) return;
-  std::ranges::sort(ranges, {}, &AbortedRange::first_offset);
+  ranges.reserve(aborted->size());
+  for (const replica::AbortedTransaction& each : *aborted)
+    ranges.push_back({each.producer, each.first.value()});
   if (call.aborted == nullptr) call.aborted = new std::remove_pointer_t<decltype(call.aborted)>;
   call.aborted->emplace_back(&item, std::move(ranges));
 }
 
-void on_file_read(store::ReadOp& op, Errc code) {
+void on_item_read(replica::PartitionRead& op, Errc code) {
   auto& read = *static_cast<FetchRead*>(op.context);
   FetchCall& call = *read.call;
   Broker& broker = *call.owner;
   FetchItem& item = *read.item;
   read.item = nullptr;
-  broker.context().group(item.group)->unpin();
   if (code != Errc::ok) item.code = failed_read(broker.context(), item.group, item.partition, code);
-  item.records =
-      call.reader == replica::Readers::of_committed ? batches_before(item.until, op.bytes) : op.bytes;
+  item.records = op.bytes;
   item.first_batch_bytes = op.first_batch_bytes;
   --call.reading;
   if (!call.starting) read_on(broker, call);
@@ -120,19 +95,10 @@ bool start_read(Broker& broker, FetchCall& call) {
   item.aborted = {};
   item.first_batch_bytes = 0;
   if (inspect(broker.context(), call, item, 1) == 0) return true;
-  replica::RaftGroup& group = *broker.context().group(item.group);
-  replica::Partition& partition = *group.find(item.partition);
+  const replica::PartitionReader reader = reader_of(broker.context(), item);
   const ByteSpan left = call.buffer.subspan(call.taken);
-  const ByteSpan part = left.first(std::min<std::size_t>(left.size(), item.bytes_max));
   const Offset from = std::max(item.offset, item.skip_to);
-  if (group.in_tail_cache(partition, from)) {
-    const auto read = group.read_tail_cache(partition, from, part, item.until);
-    item.records = part.first(read.bytes);
-    item.first_batch_bytes = read.bytes == 0 ? read.needed : 0;
-    call.taken += read.bytes;
-    return true;
-  }
-  if (left.size() < kReadBytesMin && call.taken > 0) {
+  if (left.size() < kReadBytesMin && call.taken > 0 && !reader.in_memory(from)) {
     item.first_batch_bytes = 1;  // a lower bound; read later if the earlier items yield nothing
     return true;
   }
@@ -140,17 +106,18 @@ bool start_read(Broker& broker, FetchCall& call) {
   if (idle == call.reads.end()) return false;
   idle->call = &call;
   idle->item = &item;
-  idle->op = store::ReadOp{};
-  idle->op.offset = from;
-  idle->op.buffer = part.first(std::min<std::size_t>(part.size(), partition.log().readable_bytes(from)));
-  idle->op.context = &*idle;
-  idle->op.done = &on_file_read;
-  const std::size_t bytes = idle->op.buffer.size();
-  call.taken += static_cast<std::uint32_t>(
-      broker.context().options().injected_bug == InjectedBug::fetch_parts_overlap ? bytes / 2 : bytes);
+  replica::PartitionRead& op = idle->op;
+  op.offset = from;
+  op.until = item.until;
+  op.buffer = left.first(std::min<std::size_t>(left.size(), item.bytes_max));
+  op.context = &*idle;
+  op.done = &on_item_read;
   ++call.reading;
-  group.pin();
-  partition.log().read(idle->op);
+  const bool copied = reader.read(op);
+  if (copied) on_item_read(op, Errc::ok);
+  const bool overlaps =
+      !copied && broker.context().options().injected_bug == InjectedBug::fetch_parts_overlap;
+  call.taken += static_cast<std::uint32_t>(overlaps ? op.buffer.size() / 2 : op.buffer.size());
   return true;
 }
 
@@ -195,15 +162,6 @@ void read_from(Broker& broker, FetchCall& call, FetchItem* first) {
 
 void search_on(Broker& broker, FetchCall& call);
 
-bool is_aborted(const replica::Partition& partition, wire::BatchView batch) {
-  const Offset base(batch.base_offset());
-  bool aborted = false;
-  partition.memory().transactions.each_aborted(base, base.next(), [&](const auto& range) {
-    aborted = aborted || range.producer == batch.producer_id();
-  });
-  return aborted;
-}
-
 // Returns true if the batch has a record at or after `from`. Compaction extends a batch over removed offsets,
 // so the header alone is not enough. An undecodable batch returns true and is left to the client.
 bool has_record_from(wire::BatchView batch, Offset from) {
@@ -225,7 +183,7 @@ struct BatchScan {
 };
 
 // `bytes` has at least one batch.
-BatchScan scan_batches(const replica::Partition& partition, const FetchCall& call, const FetchItem& item,
+BatchScan scan_batches(const replica::PartitionReader& reader, const FetchCall& call, const FetchItem& item,
                        ByteView bytes) {
   const bool hides_aborted = call.reader == replica::Readers::of_committed;
   BatchScan scan;
@@ -235,7 +193,7 @@ BatchScan scan_batches(const replica::Partition& partition, const FetchCall& cal
     scan.last = Offset(batch->base_offset());
     scan.next = Offset(batch->next_offset());
     if (batch->control() || batch->record_count() == 0) continue;
-    if (hides_aborted && batch->transactional() && is_aborted(partition, *batch)) continue;
+    if (hides_aborted && reader.is_aborted(*batch)) continue;
     scan.found = scan.last >= item.offset;
     if (scan.found) return scan;
     begins_earlier = batch;
@@ -248,9 +206,9 @@ BatchScan scan_batches(const replica::Partition& partition, const FetchCall& cal
 void choose_search(Broker& broker, FetchCall& call, FetchItem* item) {
   for (; item != nullptr; item = item->next) {
     if (item->records.empty() || item->skip_to >= Offset(0)) continue;
-    const replica::Partition* const partition = broker.context().group(item->group)->find(item->partition);
-    if (partition == nullptr) continue;
-    const BatchScan scan = scan_batches(*partition, call, *item, item->records);
+    const replica::PartitionReader reader = reader_of(broker.context(), *item);
+    if (!reader.exists()) continue;
+    const BatchScan scan = scan_batches(reader, call, *item, item->records);
     if (scan.found || scan.next >= item->until) continue;
     item->skip_to = item->offset;
     call.search_from = scan.next;
@@ -267,18 +225,17 @@ void free_scratch(Broker& broker, FetchCall& call) {
 // when the search for this item is finished.
 bool take_searched(Broker& broker, FetchCall& call, ByteView bytes, std::uint32_t needed) {
   FetchItem& item = *call.cursor;
-  const replica::Partition* const partition = broker.context().group(item.group)->find(item.partition);
-  if (partition == nullptr) return false;
+  const replica::PartitionReader reader = reader_of(broker.context(), item);
+  if (!reader.exists()) return false;
   if (bytes.empty() && needed > call.scratch.size()) {
     free_scratch(broker, call);
     call.scratch = broker.request_manager().response_pool().allocate_batch(needed);
     item.skip_to = call.search_from;
     return !call.scratch.empty();
   }
-  bytes = batches_before(item.until, bytes);
   if (bytes.empty()) return false;
   call.bytes_searched += bytes.size();
-  const BatchScan scan = scan_batches(*partition, call, item, bytes);
+  const BatchScan scan = scan_batches(reader, call, item, bytes);
   // A concurrent compaction may have extended an earlier batch over the start of this read.
   item.skip_to = scan.found && wire::BatchView::parse(bytes)->base_offset() < call.search_from.value()
                      ? call.search_from
@@ -287,10 +244,9 @@ bool take_searched(Broker& broker, FetchCall& call, ByteView bytes, std::uint32_
   return !scan.found && scan.next < item.until;
 }
 
-void on_search_read(store::ReadOp& op, Errc code) {
+void on_search_read(replica::PartitionRead& op, Errc code) {
   auto& call = *static_cast<FetchCall*>(op.context);
   Broker& broker = *call.owner;
-  broker.context().group(call.cursor->group)->unpin();
   if (code != Errc::ok) call.cursor->skip_to = call.search_from;  // the repeated read reports the error
   if (code != Errc::ok || !take_searched(broker, call, op.bytes, op.first_batch_bytes))
     choose_search(broker, call, call.cursor->next);
@@ -301,22 +257,15 @@ void on_search_read(store::ReadOp& op, Errc code) {
 void search_on(Broker& broker, FetchCall& call) {
   while (call.cursor != nullptr && !call.scratch.empty() && call.bytes_searched < kFetchSearchBytesMax) {
     FetchItem& item = *call.cursor;
-    replica::RaftGroup& group = *broker.context().group(item.group);
-    replica::Partition* const partition = group.find(item.partition);
-    if (partition != nullptr && !group.in_tail_cache(*partition, call.search_from)) {
-      store::ReadOp& op = call.reads.front().op;
-      op = store::ReadOp{};
-      op.offset = call.search_from;
-      op.buffer = call.scratch;
-      op.context = &call;
-      op.done = &on_search_read;
-      group.pin();
-      return partition->log().read(op);
-    }
-    replica::TailCacheRead read;
-    if (partition != nullptr)
-      read = group.read_tail_cache(*partition, call.search_from, call.scratch, item.until);
-    if (!take_searched(broker, call, call.scratch.first(read.bytes), read.needed))
+    const replica::PartitionReader reader = reader_of(broker.context(), item);
+    replica::PartitionRead& op = call.reads.front().op;
+    op.offset = call.search_from;
+    op.until = item.until;
+    op.buffer = call.scratch;
+    op.context = &call;
+    op.done = &on_search_read;
+    if (reader.exists() && !reader.read(op)) return;
+    if (!reader.exists() || !take_searched(broker, call, op.bytes, op.first_batch_bytes))
       choose_search(broker, call, item.next);
   }
   free_scratch(broker, call);
@@ -374,7 +323,7 @@ void wait_for_records(Call& base, Broker& broker) {
     waiter.context = &call;
     waiter.notify = &on_bytes;
     waiter.kind = call.reader;
-    broker.context().group(item->group)->find(item->partition)->add_waiter(waiter);
+    reader_of(broker.context(), *item).add_waiter(waiter);
   }
 }
 

@@ -41,9 +41,9 @@ struct FetchItem {
 
 struct FetchCall;
 
-// A read of one partition's files.
+// A read of one partition.
 struct FetchRead {
-  store::ReadOp op;
+  replica::PartitionRead op;
   FetchCall* call = nullptr;
   FetchItem* item = nullptr;  // null if this slot is idle
 };

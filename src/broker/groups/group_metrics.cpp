@@ -99,7 +99,7 @@ void GroupMetrics::RaftGroup::show(const replica::RaftGroup& group) {
   leader.set(group.leading() ? 1 : 0);
   set(term, group.term().value());
   set(commit_index, group.commit_index().value());
-  set(wal_bytes, group.wal().live_bytes());
+  set(wal_bytes, group.wal_bytes());
   disk_full.set(group.disk_full() ? 1 : 0);
   damage_found.follow(group.stats().damage_found);
   appends_dropped.follow(group.stats().appends_dropped);

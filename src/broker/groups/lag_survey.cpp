@@ -39,49 +39,48 @@ std::vector<LagItem> lag_items(CoreContext& context, const coord::StoredGroup& g
   return items;
 }
 
-void LagSurvey::take_time(CorePart& part, LagItem& item, ByteView bytes) {
-  const auto batch = wire::BatchView::parse(bytes);
-  if (!batch) return;
+bool LagSurvey::take_time(CorePart& part) {
+  const replica::PartitionRead& read = part.read;
+  if (read.bytes.empty() && read.first_batch_bytes > read.buffer.size() &&
+      read.first_batch_bytes <= part.scratch.size())
+    return read_batch(part, read.first_batch_bytes);
+  const auto batch = wire::BatchView::parse(read.bytes);
+  if (!batch) return true;
   const std::int64_t written_ms = batch->log_append_time() ? batch->max_timestamp() : batch->base_timestamp();
-  if (written_ms < 0) return;
-  item.lag_ms = std::max<std::int64_t>(part.owner->context().router().time() - written_ms, 0);
+  if (written_ms >= 0)
+    part.cursor->lag_ms = std::max<std::int64_t>(part.owner->context().router().time() - written_ms, 0);
+  return true;
 }
 
-void LagSurvey::on_read(store::ReadOp& read, Errc code) {
+void LagSurvey::on_read(replica::PartitionRead& read, Errc code) {
   auto& part = *static_cast<CorePart*>(read.context);
-  LagItem& item = *part.cursor;
-  part.owner->context().group(item.group)->unpin();
-  const bool larger = code == Errc::ok && read.bytes.empty() && read.first_batch_bytes > read.buffer.size() &&
-                      read.first_batch_bytes <= part.scratch.size();
-  if (larger && part.owner->context().group(item.group)->find(item.partition) != nullptr)
-    return read_file(part, read.first_batch_bytes);
-  if (code == Errc::ok && !read.bytes.empty()) take_time(part, item, read.bytes);
+  if (code == Errc::ok && !take_time(part)) return;
   part.cursor = part.cursor->next;
   go_on(part);
 }
 
-void LagSurvey::read_file(CorePart& part, std::size_t bytes) {
+bool LagSurvey::read_batch(CorePart& part, std::size_t bytes) {
   const LagItem& item = *part.cursor;
-  replica::RaftGroup& group = *part.owner->context().group(item.group);
-  part.read = store::ReadOp{};
+  const replica::PartitionReader reader = part.owner->context().group(item.group)->reader(item.partition);
+  if (!reader.exists()) return true;
   part.read.offset = std::max(Offset(item.committed.offset), item.log_start);
+  part.read.until = part.read.offset.next();
   part.read.buffer = part.scratch.first(std::min(bytes, part.scratch.size()));
   part.read.context = &part;
   part.read.done = &LagSurvey::on_read;
-  group.pin();
-  group.find(item.partition)->log().read(part.read);
+  return reader.read(part.read) && take_time(part);
 }
 
 // Measures one item. Returns false if it has started an asynchronous read.
 bool LagSurvey::look_at(CorePart& part, LagItem& item) {
-  replica::RaftGroup& group = *part.owner->context().group(item.group);
-  replica::Partition* const partition = group.find(item.partition);
-  if (partition == nullptr) {
+  const replica::PartitionReader reader = part.owner->context().group(item.group)->reader(item.partition);
+  if (!reader.exists()) {
     item.code = wire::ErrorCode::unknown_topic_or_partition;
     return true;
   }
-  item.log_start = partition->log_start_offset();
-  item.log_end = partition->high_watermark();
+  const replica::PartitionBounds bounds = reader.bounds();
+  item.log_start = bounds.log_start;
+  item.log_end = bounds.high_watermark;
   // Records deleted by retention do not count as lag.
   const Offset next = std::max(Offset(item.committed.offset), item.log_start);
   item.lag_events = std::max<std::int64_t>(item.log_end.value() - next.value(), 0);
@@ -90,18 +89,8 @@ bool LagSurvey::look_at(CorePart& part, LagItem& item) {
     return true;
   }
   // The offset is below the high watermark, so it is the last stable offset only if a transaction is open.
-  if (next == partition->last_stable_offset())
-    item.blocking_producer = partition->memory().transactions.open.front().owner.producer;
-  if (group.in_tail_cache(*partition, next)) {
-    auto read = group.read_tail_cache(*partition, next, {});
-    if (read.needed <= part.scratch.size())
-      read = group.read_tail_cache(*partition, next, part.scratch.first(read.needed));
-    if (read.bytes > 0) take_time(part, item, ByteView(part.scratch).first(read.bytes));
-    return true;
-  }
-  if (part.scratch.empty()) return true;
-  read_file(part, kFirstReadBytes);
-  return false;
+  if (next == bounds.last_stable) item.blocking_producer = reader.blocking_producer();
+  return part.scratch.empty() || read_batch(part, kFirstReadBytes);
 }
 
 void LagSurvey::go_on(CorePart& part) {

@@ -15,7 +15,7 @@
 #include "esc/broker/buffer_pool.h"
 #include "esc/broker/core_context.h"
 #include "esc/coord/state.h"
-#include "esc/store/partition_log.h"
+#include "esc/replica/partition_reader.h"
 #include "esc/wire/error_code.h"
 
 namespace esc::broker {
@@ -61,16 +61,18 @@ class LagSurvey {
   struct CorePart : Part<LagItem> {
     LagItem* cursor = nullptr;
     ByteSpan scratch;
-    store::ReadOp read;
+    replica::PartitionRead read;
   };
 
   virtual void done() = 0;  // Called when all items are measured. The implementation may delete this object.
   static void go_on(CorePart& part);
   // Measures one item. Returns false if it has started an asynchronous file read.
   [[nodiscard]] static bool look_at(CorePart& part, LagItem& item);
-  static void read_file(CorePart& part, std::size_t bytes);
-  static void on_read(store::ReadOp& read, Errc code);
-  static void take_time(CorePart& part, LagItem& item, ByteView bytes);
+  // Reads the first unconsumed batch of the item at the cursor. The result is as for look_at().
+  [[nodiscard]] static bool read_batch(CorePart& part, std::size_t bytes);
+  static void on_read(replica::PartitionRead& read, Errc code);
+  // Evaluates the read, and repeats it if the batch did not fit. The result is as for look_at().
+  [[nodiscard]] static bool take_time(CorePart& part);
 
   std::vector<CorePart> parts_;  // by core
   Gather gather_;

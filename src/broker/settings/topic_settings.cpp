@@ -71,7 +71,7 @@ void apply_to(const TopicSettings& settings, replica::Partition& partition) {
   const bool deletes = settings.cleanup_delete;
   partition.set_retention({deletes ? settings.retention_ms : -1, deletes ? settings.retention_bytes : -1});
   partition.set_log_append_time(settings.log_append_time);
-  std::optional<store::CompactionRules> rules;
+  std::optional<replica::CompactionRules> rules;
   if (settings.cleanup_compact) {
     rules = {.delete_retention_ms = settings.delete_retention_ms,
              .min_lag_ms = settings.min_compaction_lag_ms,
@@ -81,7 +81,7 @@ void apply_to(const TopicSettings& settings, replica::Partition& partition) {
   partition.set_compaction(rules);
 }
 
-store::RollRules roll_rules(const TopicSettings& settings) {
+replica::RollRules roll_rules(const TopicSettings& settings) {
   // Only sealed segments are compacted, so they must roll within max.compaction.lag.ms (KIP-354).
   const std::int64_t ms = settings.cleanup_compact
                               ? std::min(settings.segment_ms, settings.max_compaction_lag_ms)
