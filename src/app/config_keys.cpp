@@ -598,7 +598,7 @@ void add_limit_keys(std::vector<ConfigKey>& keys) {
                          "Time after which the node closes an idle client connection. A connection that "
                          "waits for a response is not idle.")));
   keys.push_back(number(ESC_KEY(tuning.limits.fetch_session_bytes), KeyKind::size, 0, 1 * kTi,
-                        "Memory per data core for incremental fetch sessions, at 56 bytes per partition. "
+                        "Memory per data core for incremental fetch sessions, at 116 bytes per partition. "
                         "Consumers whose sessions do not fit send full fetch requests."));
   keys.push_back(number(ESC_KEY(tuning.limits.topics_max), KeyKind::count, 1, 1'000'000,
                         "Maximum number of topics in the cluster."));

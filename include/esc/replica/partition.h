@@ -78,14 +78,17 @@ struct PartitionIds {
 // Selects consumers by isolation level: read_uncommitted, read_committed or both.
 enum class Readers : std::uint8_t { of_uncommitted = 1, of_committed = 2, all = 3 };
 
-// A delayed fetch that waits for new data in a partition. The caller of Partition::add_waiter() owns the
-// waiter and must remove it from the partition's list.
+// A delayed fetch or a fetch session that waits for changes in a partition. The caller of
+// Partition::add_waiter() owns the waiter and must remove it from the partition's list.
 struct FetchWaiter : ListNode<FetchWaiter> {
-  // Called with ok when `bytes` new bytes are committed, or with an error when the partition becomes
-  // unavailable. It may unlink this waiter, but no other waiter of the partition.
+  // Called with ok when the high watermark, the last stable offset or the log start offset changes. `bytes`
+  // is the size of the batches that became readable for `kind`, and may be 0. When the partition becomes
+  // unavailable, it unlinks the waiter and passes an error. The callback may unlink this waiter, but no other
+  // waiter of the partition.
   void (*notify)(FetchWaiter&, std::uint64_t bytes, Errc code) = nullptr;
   void* context = nullptr;
   Readers kind = Readers::of_uncommitted;
+  bool notified = false;  // maintained by the owner of the waiter
 };
 
 // The first record of a leader epoch.
@@ -199,7 +202,8 @@ class Partition {
   [[nodiscard]] bool has_waiters() const { return !waiters_.empty(); }
   void notify(std::uint64_t bytes, Errc code, Readers whom = Readers::all) {
     waiters_.for_each([&](FetchWaiter& waiter) {
-      if (whom == Readers::all || whom == waiter.kind) waiter.notify(waiter, bytes, code);
+      if (code != Errc::ok) waiter.unlink();
+      waiter.notify(waiter, whom == Readers::all || whom == waiter.kind ? bytes : 0, code);
     });
   }
   void mark_deleted() { deleted_ = true; }
@@ -214,6 +218,7 @@ class Partition {
   void set_log_start(Offset start) {
     log_start_wanted_ = std::max(log_start_wanted_, start);
     catch_up_with_log_start();
+    notify(0, Errc::ok);
   }
   void catch_up_with_log_start() {
     const Offset start = std::min(log_start_wanted_, log_->next_offset());

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <bit>
 #include <memory>
+#include <utility>
 
 #include "../cluster/leader_hints.h"
 #include "../cluster/redirect.h"
@@ -31,12 +32,17 @@ struct FetchState : Scatter<FetchCall> {
   Index authorization_known;                  // authorization_changed_at() at the last check
   std::int32_t session_id = 0;                // 0 without a session
   std::int32_t next_epoch = 0;                // detects that a later request has advanced the session
+  std::span<FetchItem> item_storage;  // begins with `items`, which grows as a session's partitions change
   std::uint32_t parts_used = 0;
-  std::uint32_t bytes_max_per_core = 0;
+  std::uint32_t bytes_max = 0;
   std::uint64_t bytes_wanted = 0;  // the request's min_bytes
   bool committed_only = false;
   bool hurried = false;
   bool over = false;  // the wait has ended, regardless of min_bytes
+
+  [[nodiscard]] replica::Readers reader() const {
+    return committed_only ? replica::Readers::of_committed : replica::Readers::of_uncommitted;
+  }
 };
 
 // Builds the partitions of a response, grouped by topic.
@@ -94,9 +100,12 @@ bool take_items(Broker& broker, Request& request, const wire::FetchRequest& fetc
                 FetchSession* session, FetchState& state);
 void locate_all(const ClusterView& cluster, const wire::FetchRequest& fetch, bool by_id, FetchState& state);
 void check_authorization(CoreContext& context, const Request& request, const FetchSession* session,
-                         FetchState& state);
+                         FetchState& state, bool first_time);
 void check_again(CoreContext& context, const Request& request, const FetchSession* session,
                  FetchState& state);
+bool take_pending(CoreContext& context, Request& request, FetchSession& session, bool first_time);
+void distribute_items(const Router& router, FetchState& state, std::size_t first);
+FetchSession* session_or_reject(Broker& broker, Request& request);
 void end_wait(io::Timer& timer);
 void wait_for_parts(CoreContext& context, Request& request);
 void finish_wait(void* context);
@@ -126,22 +135,19 @@ void handle_fetch(Broker& broker, Request& request) {
     return respond_with_nothing(broker, request, *fetch, by_id);
   const auto session = broker.fetch_sessions().open(*request.connection, *fetch, by_id);
   if (!session) return reject(broker, request, session.error());
-  const std::size_t count = *session == nullptr ? count_partitions(fetch->topics) : (*session)->wanted();
+  const std::size_t count = *session == nullptr ? count_partitions(fetch->topics) : 0;
   auto* const state = make_scatter<FetchState>(broker, request, count);
-  if (state == nullptr || !take_items(broker, request, *fetch, by_id, *session, *state) ||
-      !give_waiters(request, *state))
-    return no_memory(broker, request);
-  const std::uint32_t bytes_max = std::min(static_cast<std::uint32_t>(std::max(fetch->max_bytes, 0)),
-                                           broker.quotas().fetch_bytes_max(request.connection));
-  state->bytes_max_per_core = std::max(bytes_max / std::max(state->parts_used, 1U), 1U);
+  if (state == nullptr) return no_memory(broker, request);
+  state->bytes_max = std::min(static_cast<std::uint32_t>(std::max(fetch->max_bytes, 0)),
+                              broker.quotas().fetch_bytes_max(request.connection));
   state->committed_only = fetch->isolation_level != 0;
-  if (state->committed_only)
-    for (FetchCall& call : state->parts) call.reader = replica::Readers::of_committed;
   state->bytes_wanted = static_cast<std::uint64_t>(std::max(fetch->min_bytes, 0));
-  // Respond at once if there is an error to report or the client allows no wait.
-  const auto failed = [](const FetchItem& item) { return item.code != wire::ErrorCode::none; };
-  state->over = state->parts_used == 0 || fetch->max_wait_ms <= 0 || broker.context().shutting_down() ||
-                std::ranges::any_of(state->items, failed);
+  state->over = fetch->max_wait_ms <= 0 || broker.context().shutting_down();
+  for (FetchCall& call : state->parts) {
+    call.request = &request;
+    call.reader = state->reader();
+  }
+  if (!take_items(broker, request, *fetch, by_id, *session, *state)) return no_memory(broker, request);
   if (!state->over) {
     request.timer.context = &request;
     request.timer.fire = &end_wait;
@@ -160,7 +166,6 @@ bool give_waiters(Request& request, FetchState& state) {
   for (FetchCall& call : state.parts) {
     std::size_t items = 0;
     for (const FetchItem* item = call.first; item != nullptr; item = item->next) ++items;
-    call.request = &request;
     call.waiters = waiters.first(items);
     waiters = waiters.subspan(items);
   }
@@ -172,22 +177,65 @@ bool take_items(Broker& broker, Request& request, const wire::FetchRequest& fetc
                 FetchSession* session, FetchState& state) {
   state.hurries = request.memory.allocate<EndWaitCall>(state.parts.size());
   if (state.hurries.data() == nullptr) return false;
-  std::size_t first = 0;
   if (session == nullptr) {
     state.asked = &fetch;
     locate_all(broker.context().cluster(), fetch, by_id, state);
-    check_authorization(broker.context(), request, nullptr, state);
-  } else {
-    state.session_id = session->id();
-    state.next_epoch = session->epoch();
-    first = session->fill(broker.context().cluster(), state.items);
-    check_authorization(broker.context(), request, session, state);
-    broker.request_manager().release_frame(request);  // the session has a copy, and the wait may be long
+    check_authorization(broker.context(), request, nullptr, state, true);
+    distribute_items(broker.context().router(), state, 0);
+    return give_waiters(request, state);
   }
-  // split() prepends, so the items before `first` are read last.
-  state.parts_used = split(broker.context().router(), state.items.first(first), state.parts);
-  state.parts_used += split(broker.context().router(), state.items.subspan(first), state.parts);
+  state.session_id = session->id();
+  state.next_epoch = session->epoch();
+  broker.fetch_sessions().revalidate(*session, state.reader());
+  if (!take_pending(broker.context(), request, *session, true)) return false;
+  broker.request_manager().release_frame(request);  // the session has a copy, and the wait may be long
   return true;
+}
+
+// Adds an item for each pending partition of the session that has none. Returns false if allocation fails.
+bool take_pending(CoreContext& context, Request& request, FetchSession& session, bool first_time) {
+  FetchState& state = state_of(request);
+  const std::size_t kept = state.items.size();
+  if (session.pending() > state.item_storage.size()) {
+    state.item_storage =
+        request.memory.allocate<FetchItem>(std::clamp(2 * kept, session.pending(), session.wanted()));
+    if (state.item_storage.data() == nullptr) return false;
+    std::ranges::copy(state.items, state.item_storage.begin());
+  }
+  state.items = state.item_storage.first(session.pending());
+  const std::size_t first = session.fill(context, state.items, kept);
+  check_authorization(context, request, &session, state, first_time);
+  for (std::uint32_t core = 0; core < state.parts.size(); ++core)
+    state.parts[core].watch = session.watch_of(CoreId(core));
+  distribute_items(context.router(), state, first);
+  return true;
+}
+
+bool has_partitions(const FetchCall& call) {
+  return call.has_items() || call.watch != nullptr;
+}
+
+// Links the items into the calls of their cores. Ends the wait if there is an error to report.
+void distribute_items(const Router& router, FetchState& state, std::size_t first) {
+  for (FetchCall& call : state.parts) call.first = nullptr;
+  // split() prepends, so the items before `first` are read last.
+  split(router, state.items.first(first), state.parts);
+  split(router, state.items.subspan(first), state.parts);
+  state.parts_used = static_cast<std::uint32_t>(std::ranges::count_if(state.parts, has_partitions));
+  const auto failed = [](const FetchItem& item) { return item.code != wire::ErrorCode::none; };
+  state.over = state.over || state.parts_used == 0 || std::ranges::any_of(state.items, failed);
+}
+
+// Returns the request's session. If it has ended or a later request has advanced it, responds with an error
+// and returns null.
+FetchSession* session_or_reject(Broker& broker, Request& request) {
+  const FetchState& state = state_of(request);
+  FetchSession* const session = request.connection == nullptr ? nullptr : request.connection->fetch_session;
+  const bool found = session != nullptr && session->id() == state.session_id;
+  if (found && session->epoch() == state.next_epoch) return session;
+  reject(broker, request,
+         found ? wire::ErrorCode::invalid_fetch_session_epoch : wire::ErrorCode::fetch_session_id_not_found);
+  return nullptr;
 }
 
 // Finds every partition that the request names.
@@ -208,15 +256,18 @@ void locate_all(const ClusterView& cluster, const wire::FetchRequest& fetch, boo
   }
 }
 
-// Rejects the items that the client may not read.
+// Rejects the items that the client may not read. Only the first check of a request reports denials that are
+// not enforced.
 void check_authorization(CoreContext& context, const Request& request, const FetchSession* session,
-                         FetchState& state) {
+                         FetchState& state, bool first_time) {
   state.authorization_known = context.cluster().authorization_changed_at();
   const Access access(context, request);
   if (access.unlimited()) return;
   const bool by_id = request.header.version >= kTopicIdsSince;
   const auto check = [&](const TopicView* view, std::string_view name) {
     if (view != nullptr) name = view->topic->name;
+    if (!first_time && access.allows(auth::Operation::read, auth::ResourceType::topic, name))
+      return wire::ErrorCode::none;
     return name.empty() ? wire::ErrorCode::none : access.check_topic(auth::Operation::read, name);
   };
   const auto reject_item = [](FetchItem& item, wire::ErrorCode rejection) {
@@ -229,16 +280,13 @@ void check_authorization(CoreContext& context, const Request& request, const Fet
   if (session != nullptr) {
     const std::string* last = nullptr;
     wire::ErrorCode rejection{};
-    session->each_item(state.items, [&](const std::string& topic, FetchItem& item) {
-      if (&topic != last) {
-        last = &topic;
-        wire::Uuid id{};
-        if (by_id) std::ranges::copy(as_bytes(topic), id.bytes.begin());
-        rejection =
-            check(find_topic(context.cluster(), by_id, id, topic), by_id ? "" : std::string_view(topic));
-      }
+    for (FetchItem& item : state.items) {
+      if (item.code == wire::ErrorCode::topic_authorization_failed) continue;  // already reported
+      const std::string& topic = session->topic_of(item);
+      if (std::exchange(last, &topic) != &topic)
+        rejection = check(session->view_of(context.cluster(), topic), by_id ? "" : std::string_view(topic));
       reject_item(item, rejection);
-    });
+    }
     return;
   }
   std::size_t at = 0;
@@ -256,7 +304,7 @@ void check_again(CoreContext& context, const Request& request, const FetchSessio
   if (request.connection != nullptr && request.connection->login().over)
     for (FetchItem& item : state.items) item.records = {};
   if (context.cluster().authorization_changed_at() != state.authorization_known)
-    check_authorization(context, request, session, state);
+    check_authorization(context, request, session, state, false);
 }
 
 void end_wait(io::Timer& timer) {
@@ -280,7 +328,7 @@ void wait_for_parts(CoreContext& context, Request& request) {
   state.gather.begin(&request, &finish_wait);
   for (std::uint32_t core = 0; core < state.parts.size(); ++core) {
     FetchCall& call = state.parts[core];
-    if (call.first == nullptr) continue;
+    if (!has_partitions(call)) continue;
     // The local call may already have finished and run hurry(), so the remaining calls must not wait.
     call.bytes_wanted = state.hurried ? 0 : call.bytes_ready + share;
     call.hurried = false;
@@ -294,6 +342,21 @@ void finish_wait(void* context) {
   auto& request = *static_cast<Request*>(context);
   Broker& broker = *request.broker;
   FetchState& state = state_of(request);
+  if (state.session_id != 0) {
+    FetchSession* const session = session_or_reject(broker, request);
+    if (session == nullptr) return;
+    bool all_wanted = true;
+    for (FetchCall& call : state.parts)
+      all_wanted = session->take_changes(std::exchange(call.changed, kNoSlot)) && all_wanted;
+    if (broker.fetch_sessions().revalidate(*session, state.reader())) state.items = {};
+    if (session->pending() > state.items.size() && !take_pending(broker.context(), request, *session, false))
+      return no_memory(broker, request);
+    // The cores may have counted a forgotten partition. Its waiter is unregistered, so they count again.
+    if (!all_wanted) {
+      for (FetchCall& call : state.parts) call.bytes_ready = 0;
+      return wait_for_parts(broker.context(), request);
+    }
+  }
   std::uint64_t ready = 0;
   bool any_error = false;
   for (const FetchCall& call : state.parts) {
@@ -343,12 +406,14 @@ void begin_read(Broker& broker, Request& request) {
 
 // Allocates the record buffers. Returns false if no memory is available now.
 bool give_buffers(Broker& broker, Request& request, FetchState& state) {
+  const auto has_reads = [](const FetchCall& call) { return !call.reads.empty(); };
+  const auto cores = static_cast<std::uint32_t>(std::ranges::count_if(state.parts, has_reads));
   for (FetchCall& call : state.parts) {
     call.buffer = {};
-    if (call.first == nullptr || call.bytes_ready == 0) continue;  // offsets and errors only
+    if (!has_reads(call)) continue;  // offsets and errors only
     const std::uint64_t limit = std::min<std::uint64_t>(
-        state.bytes_max_per_core, record_buffer_limit(broker.request_manager().response_pool()));
-    const auto bytes = std::max<std::uint64_t>(std::min(call.bytes_ready, limit), call.bytes_needed);
+        state.bytes_max / std::max(cores, 1U), record_buffer_limit(broker.request_manager().response_pool()));
+    const auto bytes = std::max<std::uint64_t>({std::min(call.bytes_ready, limit), call.bytes_needed, 1});
     const ByteSpan block =
         broker.request_manager().allocate_records(request, std::max<std::size_t>(bytes, kBufferBytesMin));
     if (block.empty()) {
@@ -364,7 +429,12 @@ bool give_buffers(Broker& broker, Request& request, FetchState& state) {
 bool give_reads(Request& request, FetchState& state) {
   if (!state.reads.empty()) return true;
   std::size_t count = 0;
-  const auto reads_of = [](const FetchCall& call) { return std::min(call.waiters.size(), kFetchReadsMax); };
+  const auto reads_of = [](const FetchCall& call) {
+    std::size_t reads = 0;
+    for (const FetchItem* item = call.first; item != nullptr && reads < kFetchReadsMax; item = item->next)
+      reads += item->idle ? 0 : 1;
+    return reads;
+  };
   for (const FetchCall& call : state.parts) count += reads_of(call);
   state.reads = request.memory.allocate<FetchRead>(count);
   if (state.reads.size() < count) return false;
@@ -429,11 +499,8 @@ void respond_to_fetch(Broker& broker, Request& request) {
 
 // Sends a session's response, which lists only the partitions that changed.
 void respond_with_updates(Broker& broker, Request& request, FetchState& state) {
-  FetchSession* const session = request.connection == nullptr ? nullptr : request.connection->fetch_session;
-  if (session == nullptr || session->id() != state.session_id)
-    return reject(broker, request, wire::ErrorCode::fetch_session_id_not_found);
-  if (session->epoch() != state.next_epoch)
-    return reject(broker, request, wire::ErrorCode::invalid_fetch_session_epoch);
+  FetchSession* const session = session_or_reject(broker, request);
+  if (session == nullptr) return;
   check_again(broker.context(), request, session, state);
   ResponseList list(request, state.committed_only);
   const std::size_t news = session->count_updates(state.items);

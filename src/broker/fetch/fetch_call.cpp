@@ -1,4 +1,4 @@
-// The part of a fetch that runs on the core that owns the partitions.
+// The second step of a FetchCall, which reads records on the core that owns the partitions.
 #include "fetch_call.h"
 
 #include <algorithm>
@@ -13,44 +13,6 @@ namespace {
 
 constexpr std::size_t kReadBytesMin = 4096;  // a smaller file read is not worth starting
 constexpr std::size_t kSearchScratchBytes = 256 * kKiB;
-
-replica::PartitionReader reader_of(CoreContext& context, const FetchItem& item) {
-  return context.group(item.group)->reader(item.partition);
-}
-
-// Fills in offsets and errors. Returns the bytes that a read would find, up to `limit`.
-std::uint64_t inspect(CoreContext& context, const FetchCall& call, FetchItem& item, std::uint64_t limit) {
-  const replica::PartitionReader reader = reader_of(context, item);
-  item.code = check_reader(*context.group(item.group), reader.exists(), item.leader_epoch);
-  if (item.code != wire::ErrorCode::none) {
-    item.high_watermark = item.last_stable = item.log_start = Offset(-1);
-    return 0;
-  }
-  const replica::PartitionBounds bounds = reader.bounds();
-  item.high_watermark = bounds.high_watermark;
-  const bool is_injected = context.options().injected_bug == InjectedBug::stable_is_high_watermark;
-  item.last_stable = is_injected ? item.high_watermark : bounds.last_stable;
-  item.log_start = bounds.log_start;
-  item.until = call.reader == replica::Readers::of_committed ? item.last_stable : item.high_watermark;
-  if (item.offset < item.log_start || item.offset > item.high_watermark) {
-    item.code = wire::ErrorCode::offset_out_of_range;
-  }
-  if (item.code != wire::ErrorCode::none || item.offset >= item.until) return 0;
-  return reader.estimate_bytes(item.offset, item.until, limit);
-}
-
-// --- waiting --------------------------------------------------------------------------------------------
-
-void on_bytes(replica::FetchWaiter& waiter, std::uint64_t bytes, Errc code) {
-  auto& call = *static_cast<FetchCall*>(waiter.context);
-  call.bytes_ready += bytes;
-  if (code == Errc::ok && call.bytes_ready < call.bytes_wanted) return;
-  // A notification may unlink only its own waiter. EndedWaits unlinks the others in the next loop iteration.
-  waiter.unlink();
-  if (!call.parked) return;
-  call.parked = false;
-  call.owner->ended_waits().add(call);
-}
 
 // --- reading --------------------------------------------------------------------------------------------
 
@@ -91,10 +53,11 @@ void on_item_read(replica::PartitionRead& op, Errc code) {
 // busy.
 bool start_read(Broker& broker, FetchCall& call) {
   FetchItem& item = *call.cursor;
+  if (item.idle) return true;
   item.records = {};
   item.aborted = {};
   item.first_batch_bytes = 0;
-  if (inspect(broker.context(), call, item, 1) == 0) return true;
+  if (inspect_item(broker.context(), call, item, 1) == 0) return true;
   const replica::PartitionReader reader = reader_of(broker.context(), item);
   const ByteSpan left = call.buffer.subspan(call.taken);
   const Offset from = std::max(item.offset, item.skip_to);
@@ -285,61 +248,31 @@ bool begin_searches(Broker& broker, FetchCall& call) {
 
 }  // namespace
 
-void unpark(FetchCall& call) {
-  call.parked = false;
-  for (replica::FetchWaiter& waiter : call.waiters) {
-    if (waiter.linked()) waiter.unlink();
+std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchItem& item,
+                           std::uint64_t limit) {
+  context.metrics().fetch_inspections.add();
+  const replica::PartitionReader reader = reader_of(context, item);
+  item.code = check_reader(*context.group(item.group), reader.exists(), item.leader_epoch);
+  if (item.code != wire::ErrorCode::none) {
+    item.high_watermark = item.last_stable = item.log_start = Offset(-1);
+    return 0;
   }
-}
-
-std::uint32_t EndedWaits::do_work(Router& router) {
-  std::uint32_t work = 0;
-  for (; !calls_.empty(); ++work) {
-    auto& call = static_cast<FetchCall&>(calls_.pop_front());
-    unpark(call);
-    router.reply(call);
+  const replica::PartitionBounds bounds = reader.bounds();
+  item.high_watermark = bounds.high_watermark;
+  const bool is_injected = context.options().injected_bug == InjectedBug::stable_is_high_watermark;
+  item.last_stable = is_injected ? item.high_watermark : bounds.last_stable;
+  item.log_start = bounds.log_start;
+  item.until = call.reader == replica::Readers::of_committed ? item.last_stable : item.high_watermark;
+  if (item.offset < item.log_start || item.offset > item.high_watermark) {
+    item.code = wire::ErrorCode::offset_out_of_range;
   }
-  return work;
-}
-
-void wait_for_records(Call& base, Broker& broker) {
-  auto& call = static_cast<FetchCall&>(base);
-  call.owner = &broker;
-  call.bytes_ready = 0;
-  call.any_error = false;
-  for (FetchItem* item = call.first; item != nullptr; item = item->next) {
-    // The first batch is returned whatever the limit is, also 0.
-    call.bytes_ready += inspect(broker.context(), call, *item, std::max(item->bytes_max, 1U));
-    call.any_error = call.any_error || item->code != wire::ErrorCode::none;
-  }
-  if (call.any_error || call.hurried || call.bytes_ready >= call.bytes_wanted) {
-    broker.context().router().reply(call);
-    return;
-  }
-  call.parked = true;
-  std::size_t i = 0;
-  for (FetchItem* item = call.first; item != nullptr; item = item->next, ++i) {
-    replica::FetchWaiter& waiter = call.waiters[i];
-    waiter.context = &call;
-    waiter.notify = &on_bytes;
-    waiter.kind = call.reader;
-    reader_of(broker.context(), *item).add_waiter(waiter);
-  }
-}
-
-void stop_waiting(Call& base, Broker& broker) {
-  FetchCall& call = *static_cast<EndWaitCall&>(base).fetch;
-  // The call may have been replied to already; then there is nothing parked here.
-  call.hurried = true;
-  if (call.parked) {
-    unpark(call);
-    broker.context().router().reply(call);
-  }
-  broker.context().router().reply(base);
+  if (item.code != wire::ErrorCode::none || item.offset >= item.until) return 0;
+  return reader.estimate_bytes(item.offset, item.until, limit);
 }
 
 void read_records(Call& base, Broker& broker) {
   auto& call = static_cast<FetchCall&>(base);
+  call.owner = &broker;
   call.bytes_read = call.bytes_needed = 0;
   read_from(broker, call, call.first);
 }

@@ -18,14 +18,27 @@ namespace esc::broker {
 
 using AbortedRange = wire::FetchResponse::AbortedTransaction;
 
-// One partition of a Fetch request, with the result of reading it.
-struct FetchItem {
+// A slot is the index of a partition in its fetch session.
+inline constexpr std::uint32_t kNoSlot = UINT32_MAX;
+
+// The part of a partition that a client requests.
+struct FetchPosition {
   PartitionId partition;
   RaftGroupId group;
   Offset offset{0};
   std::int32_t leader_epoch = -1;  // sent by the client; -1 if unknown
   std::uint32_t bytes_max = 0;
+};
+
+// One partition of a Fetch request, with the result of reading it.
+struct FetchItem : FetchPosition {
+  [[nodiscard]] const FetchPosition& position() const { return *this; }
+
+  std::uint32_t slot = kNoSlot;
   wire::ErrorCode code = wire::ErrorCode::none;
+  // True if the first step found no records and the partition did not change during the wait. The second step
+  // skips such an item.
+  bool idle = false;
   Offset high_watermark{-1};
   Offset last_stable{-1};
   Offset log_start{-1};
@@ -39,6 +52,7 @@ struct FetchItem {
   FetchItem* next = nullptr;  // next item for the same core
 };
 
+struct CoreWatch;
 struct FetchCall;
 
 // A read of one partition.
@@ -56,12 +70,14 @@ inline constexpr std::uint64_t kFetchSearchBytesMax = 64 * kMiB;
 
 struct FetchCall : Part<FetchItem> {
   Request* request = nullptr;
-  std::span<replica::FetchWaiter> waiters;  // one per item of this call
+  std::span<replica::FetchWaiter> waiters;  // one per item of this call; empty with a session
+  CoreWatch* watch = nullptr;               // the session's waiters, or null without a session
   std::uint64_t bytes_wanted = 0;           // the wait ends when this many bytes are ready
   replica::Readers reader = replica::Readers::of_uncommitted;
   // State of the wait for records.
   std::uint64_t bytes_ready = 0;
   bool any_error = false;
+  std::uint32_t changed = kNoSlot;  // the head of the list of the session's changed partitions
   // True while the call waits on its partitions. Only the owner uses this field.
   bool parked = false;
   bool hurried = false;  // True if the origin has requested that the wait end early (see EndWaitCall).
@@ -69,7 +85,7 @@ struct FetchCall : Part<FetchItem> {
   // this field.
   bool out = false;
   // Read state.
-  std::span<FetchRead> reads;  // slots for file reads; at least one
+  std::span<FetchRead> reads;  // for concurrent reads; empty if all items are idle
   std::uint32_t reading = 0;   // file reads in flight
   bool starting = false;       // true inside the loop that starts reads
   FetchItem* cursor = nullptr;
@@ -112,7 +128,13 @@ void wait_for_records(Call& call, Broker& broker);
 void read_records(Call& call, Broker& broker);
 // Runs an EndWaitCall on the owner's core.
 void stop_waiting(Call& call, Broker& broker);
-// Removes the call's waiters from their partitions.
-void unpark(FetchCall& call);
+// Runs a CoreWatch on the owner's core. Unregisters its waiters and ends the wait of its FetchCall.
+void stop_watching(Call& call, Broker& broker);
+
+[[nodiscard]] inline replica::PartitionReader reader_of(CoreContext& context, const FetchItem& item) {
+  return context.group(item.group)->reader(item.partition);
+}
+// Fills in the item's offsets and error. Returns the bytes that a read would find, up to `limit`.
+std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchItem& item, std::uint64_t limit);
 
 }  // namespace esc::broker

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <utility>
 
 #include "../core/request_fields.h"
 #include "../requests/connection.h"
@@ -14,7 +15,8 @@ constexpr std::int32_t kEpochNew = 0;    // a full fetch that creates a session
 constexpr std::int32_t kEpochNone = -1;  // a full fetch that closes any session
 constexpr std::size_t kTopicBytes = 96;  // overhead of a set node, excluding the name
 constexpr std::size_t kShareOfOne = 4;   // one session may use a quarter of the budget
-constexpr std::size_t kUnwantedMin = 64;
+// The Java client removes a partition from its session while it has buffered records, and then adds it again.
+constexpr std::size_t kUnwantedMin = 1024;
 constexpr Nanos kSilenceMax = 120 * kSecond;  // Kafka's min.incremental.fetch.session.eviction.ms
 
 // Orders by topic name and partition index. Equal topic pointers skip the string comparison.
@@ -51,6 +53,7 @@ FetchSession::Partition* FetchSession::find(std::string_view topic, std::int32_t
 }
 
 std::size_t FetchSession::refresh(const wire::FetchRequest& request) {
+  if (fetching_) invalidate();  // an earlier request is unfinished, and may still use the watch
   std::size_t bytes = 0;
   for (const auto& topic : request.topics) {
     const std::string_view key = key_of(topic.topic, topic.topic_id);
@@ -59,10 +62,11 @@ std::size_t FetchSession::refresh(const wire::FetchRequest& request) {
       Partition* const known = find(key, asked.partition);
       if (known == nullptr) {
         any_new = true;
-        bytes += sizeof(Partition);
+        bytes += kPartitionBytes;
         continue;
       }
       take_over(asked, *known);
+      make_pending(*known);
       if (known->wanted) continue;
       known->wanted = true;
       known->high_watermark = known->log_start = -1;
@@ -102,7 +106,7 @@ void FetchSession::add(const wire::FetchRequest& request) {
   std::ranges::merge(partitions_, added, all.begin(), is_before);
   partitions_ = std::move(all);
   first_ = 0;
-  located_version_ = 0;
+  invalidate();
 }
 
 void FetchSession::forget(const wire::FetchRequest& request) {
@@ -114,6 +118,10 @@ void FetchSession::forget(const wire::FetchRequest& request) {
       --wanted_;
     }
   }
+  std::erase_if(pending_, [this](std::uint32_t slot) {
+    partitions_[slot].pending = partitions_[slot].wanted;
+    return !partitions_[slot].wanted;
+  });
   if (partitions_.size() > 2 * wanted_ + kUnwantedMin) drop_unwanted();
 }
 
@@ -123,6 +131,8 @@ void FetchSession::drop_unwanted() {
   std::ranges::copy_if(partitions_, std::back_inserter(left), &Partition::wanted);
   partitions_ = std::move(left);
   first_ = 0;
+  pending_ = std::vector<std::uint32_t>();
+  invalidate();
   auto used = partitions_.cbegin();  // both containers are sorted by topic
   std::erase_if(topics_, [&](const std::string& topic) {
     while (used != partitions_.cend() && *used->topic < topic) ++used;
@@ -134,50 +144,73 @@ void FetchSession::drop_unwanted() {
 
 // --- building fetch items ------------------------------------------------------------------------------
 
-void FetchSession::locate(const ClusterView& cluster) {
-  if (located_version_ == cluster.topics_version()) return;
-  located_version_ = cluster.topics_version();
-  const std::string* topic = nullptr;
-  const TopicView* view = nullptr;
+void FetchSession::make_pending(Partition& partition) {
+  if (!std::exchange(partition.pending, true))
+    pending_.push_back(static_cast<std::uint32_t>(&partition - partitions_.data()));
+}
+
+void FetchSession::restart(const Conditions& conditions, std::uint32_t cores) {
+  ESC_ASSERT(watch_ == nullptr);
+  conditions_ = conditions;
+  watch_ = std::make_unique<SessionWatch>(partitions_.size(), cores);
+  pending_.clear();
+  pending_.reserve(partitions_.size());
   for (Partition& partition : partitions_) {
-    if (partition.topic != topic) {
-      topic = partition.topic;
-      replica::TopicId id{};
-      if (by_id_) std::ranges::copy(as_bytes(*topic), id.begin());
-      view = by_id_ ? cluster.find(id) : cluster.find(std::string_view(*topic));
-    }
-    partition.code = wire::ErrorCode::none;
-    if (!esc::broker::locate(view, partition.index, partition) && by_id_ && view == nullptr)
-      partition.code = wire::ErrorCode::unknown_topic_id;
+    partition.pending = false;
+    if (partition.wanted) make_pending(partition);
   }
 }
 
-std::size_t FetchSession::fill(const ClusterView& cluster, std::span<FetchItem> items) {
-  locate(cluster);
-  std::size_t next = 0;
-  std::size_t first = 0;
-  for (std::size_t i = 0; i < partitions_.size(); ++i) {
-    const Partition& partition = partitions_[i];
-    if (i == first_) first = next;
-    if (!partition.wanted) continue;
-    FetchItem& item = items[next++];
-    item.partition = partition.partition;
-    item.group = partition.group;
-    item.code = partition.code;
+CoreWatch* FetchSession::watch_of(CoreId core) const {
+  CoreWatch& watch = watch_->cores[core.value()];
+  return watch.used ? &watch : nullptr;
+}
+
+bool FetchSession::take_changes(std::uint32_t first) {
+  bool all_wanted = true;
+  for (std::uint32_t slot = first; slot != kNoSlot; slot = watch_->waiters[slot].next_changed) {
+    all_wanted = all_wanted && partitions_[slot].wanted;
+    if (partitions_[slot].wanted) make_pending(partitions_[slot]);
+  }
+  return all_wanted;
+}
+
+const TopicView* FetchSession::view_of(const ClusterView& cluster, const std::string& topic) const {
+  wire::Uuid topic_id{};
+  if (by_id_) std::ranges::copy(as_bytes(topic), topic_id.bytes.begin());
+  return find_topic(cluster, by_id_, topic_id, topic);
+}
+
+std::size_t FetchSession::fill(const CoreContext& context, std::span<FetchItem> items, std::size_t kept) {
+  fetching_ = true;
+  std::ranges::sort(pending_);
+  const std::string* topic = nullptr;
+  const TopicView* view = nullptr;
+  for (std::size_t i = items.size(); i-- > kept;) {  // backwards, so that no kept item is overwritten
+    FetchItem& item = items[i];
+    if (kept > 0 && items[kept - 1].slot == pending_[i]) {
+      item = items[--kept];
+      continue;
+    }
+    const Partition& partition = partitions_[pending_[i]];
+    if (std::exchange(topic, partition.topic) != partition.topic) view = view_of(context.cluster(), *topic);
+    item = FetchItem();
+    item.slot = pending_[i];
     item.offset = Offset(partition.offset);
     item.leader_epoch = partition.leader_epoch;
     item.bytes_max = partition.bytes_max;
+    if (locate(view, partition.index, item)) {
+      watch_->assign(item.slot, context.router().core_of(item.group));
+    } else if (by_id_ && view == nullptr) {
+      item.code = wire::ErrorCode::unknown_topic_id;
+    }
   }
-  return first;
+  return static_cast<std::size_t>(std::ranges::lower_bound(pending_, first_) - pending_.begin());
 }
 
 std::size_t FetchSession::count_updates(std::span<const FetchItem> items) const {
-  std::size_t count = 0;
-  auto item = items.begin();
-  for (const Partition& partition : partitions_) {
-    if (partition.wanted && has_update(partition, *item++)) ++count;
-  }
-  return count;
+  const auto updated = [this](const FetchItem& item) { return has_update(partitions_[item.slot], item); };
+  return static_cast<std::size_t>(std::ranges::count_if(items, updated));
 }
 
 // --- the sessions of a core ----------------------------------------------------------------------------
@@ -188,9 +221,10 @@ FetchSessions::FetchSessions(CoreContext& context, obs::Scope& metrics)
       evictions_(metrics.counter("esc_fetch_session_evictions_total",
                                  "Idle fetch sessions evicted to free memory for other sessions.")) {}
 
-// No fetch is in progress at this point.
+// All cores have stopped at this point, so no partition uses a waiter.
 FetchSessions::~FetchSessions() {
   while (!by_use_.empty()) const std::unique_ptr<FetchSession> owned(&by_use_.pop_front());
+  while (!closing_.empty()) const std::unique_ptr<SessionWatch> owned(&closing_.pop_front());
 }
 
 void FetchSessions::count(std::int64_t more) {
@@ -238,6 +272,7 @@ bool FetchSessions::update(FetchSession& session, const wire::FetchRequest& requ
   if (more > 0 && !make_room(session, more)) return false;
   if (more > 0) session.add(request);
   if (request.session_epoch != kEpochNew) session.forget(request);
+  if (session.conditions() == FetchSession::Conditions()) close_watch(session);
   session.next_epoch();
   bytes_ = bytes_ - before + session.bytes();
   session.used_at = context_.env().clock.now();
@@ -258,7 +293,32 @@ bool FetchSessions::make_room(const FetchSession& session, std::size_t bytes) {
   return true;
 }
 
+bool FetchSessions::revalidate(FetchSession& session, replica::Readers reader) {
+  const ClusterView& cluster = context_.cluster();
+  const FetchSession::Conditions current{cluster.topics_version(), cluster.authorization_changed_at(),
+                                         reader};
+  if (session.conditions() == current) return false;
+  close_watch(session);
+  session.restart(current, context_.router().cores());
+  return true;
+}
+
+// Frees the watch once every core has unregistered its waiters. Calls to a core arrive in order, so no
+// FetchCall uses the watch after that.
+void FetchSessions::close_watch(FetchSession& session) {
+  SessionWatch* const watch = session.take_watch().release();
+  if (watch == nullptr) return;
+  closing_.push_back(*watch);
+  if (context_.shutting_down()) return;  // other cores may have stopped
+  watch->closing.begin(watch, [](void* closed) {
+    const std::unique_ptr<SessionWatch> owned(static_cast<SessionWatch*>(closed));
+    owned->unlink();
+  });
+  watch->closing.send_parts(context_.router(), watch->cores, &stop_watching, &CoreWatch::used);
+}
+
 void FetchSessions::close(FetchSession& session) {
+  close_watch(session);
   const std::unique_ptr<FetchSession> owned(&session);
   session.connection().fetch_session = nullptr;
   session.unlink();

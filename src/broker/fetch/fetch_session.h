@@ -4,6 +4,9 @@
 // A session belongs to the connection that created it and ends with that connection. A client that uses it on
 // another connection receives FETCH_SESSION_ID_NOT_FOUND (70) and creates a new session.
 //
+// Each partition is either pending or watched. A request builds items only for the pending partitions. A
+// watched partition has nothing to report, and its waiter (session_watch.h) makes it pending when it changes.
+//
 // Threading: one core. Memory: the sessions of a core share BrokerOptions::fetch_session_bytes, and one
 // session may use a quarter of that. When memory runs out, sessions idle for two minutes are evicted. If that
 // is not enough, the client fetches without a session.
@@ -11,6 +14,7 @@
 
 #include <expected>
 #include <functional>
+#include <memory>
 #include <set>
 #include <span>
 #include <string>
@@ -20,6 +24,7 @@
 #include "esc/broker/core_context.h"
 #include "esc/wire/api/fetch.h"
 #include "fetch_call.h"
+#include "session_watch.h"
 
 namespace esc::broker {
 
@@ -30,17 +35,27 @@ class FetchSession : public ListNode<FetchSession> {
     std::int32_t index = 0;
     std::int32_t leader_epoch = -1;
     std::uint32_t bytes_max = 0;
-    PartitionId partition;
-    RaftGroupId group;
-    wire::ErrorCode code = wire::ErrorCode::none;  // error from looking up the partition
     // False if the client has removed the partition from the session. The entry is kept, because clients
     // often add the partition again.
     bool wanted = true;
+    bool pending = false;  // True if the slot is in `pending_`.
     std::int64_t offset = 0;
     // The values last sent to the client, or -1 if none were sent.
     std::int64_t high_watermark = -1;
     std::int64_t last_stable = -1;
     std::int64_t log_start = -1;
+  };
+
+  static constexpr std::size_t kPartitionBytes =
+      sizeof(Partition) + sizeof(SessionWaiter) + sizeof(std::uint32_t);
+
+  // The conditions under which the watched partitions were inspected. If they change, all partitions become
+  // pending.
+  struct Conditions {
+    std::uint64_t topics_version = 0;  // never 0 in a ClusterView
+    Index authorization_changed_at{0};
+    replica::Readers reader = replica::Readers::of_uncommitted;
+    bool operator==(const Conditions&) const = default;
   };
 
   FetchSession(Connection& connection, std::int32_t id, bool by_id)
@@ -55,9 +70,7 @@ class FetchSession : public ListNode<FetchSession> {
   // Returns the number of wanted partitions, which are those that the client has not removed from the
   // session.
   [[nodiscard]] std::size_t wanted() const { return wanted_; }
-  [[nodiscard]] std::size_t bytes() const {
-    return partitions_.capacity() * sizeof(Partition) + topic_bytes_;
-  }
+  [[nodiscard]] std::size_t bytes() const { return partitions_.capacity() * kPartitionBytes + topic_bytes_; }
 
   // Updates those partitions of the request that are already in the session. Returns how many bytes of memory
   // add() needs for the remaining partitions.
@@ -66,21 +79,32 @@ class FetchSession : public ListNode<FetchSession> {
   void add(const wire::FetchRequest& request);
   void forget(const wire::FetchRequest& request);
 
-  // Fills in one item per wanted partition, sorted by topic and index. Returns the index of the item to read
-  // first.
-  [[nodiscard]] std::size_t fill(const ClusterView& cluster, std::span<FetchItem> items);
-  // Calls visit(topic, item) for each item from fill(). `topic` is as in Partition::topic.
-  template <class Visit>
-  void each_item(std::span<FetchItem> items, Visit&& visit) const {
-    auto item = items.begin();
-    for (const Partition& partition : partitions_)
-      if (partition.wanted) visit(*partition.topic, *item++);
+  [[nodiscard]] const Conditions& conditions() const { return conditions_; }
+  // Makes the next FetchSessions::revalidate() start over.
+  void invalidate() { conditions_ = {}; }
+  // Makes all partitions pending and creates a new watch. The old one must have been taken.
+  void restart(const Conditions& conditions, std::uint32_t cores);
+  [[nodiscard]] std::unique_ptr<SessionWatch> take_watch() { return std::move(watch_); }
+  // Returns the core's waiters, or null if it has none.
+  [[nodiscard]] CoreWatch* watch_of(CoreId core) const;
+  // Makes the partitions in the list FetchCall::changed pending. Returns false if any of them is not wanted.
+  [[nodiscard]] bool take_changes(std::uint32_t first);
+  [[nodiscard]] std::size_t pending() const { return pending_.size(); }
+
+  // Fills in one item per pending partition, sorted by topic and index. The first `kept` items come from an
+  // earlier call for the same request, and keep their contents. Returns the index of the item to read first.
+  [[nodiscard]] std::size_t fill(const CoreContext& context, std::span<FetchItem> items, std::size_t kept);
+  // Returns Partition::topic for an item from fill().
+  [[nodiscard]] const std::string& topic_of(const FetchItem& item) const {
+    return *partitions_[item.slot].topic;
   }
+  [[nodiscard]] const TopicView* view_of(const ClusterView& cluster, const std::string& topic) const;
   // Returns the number of items that the incremental response must list. These are the items with records, an
   // error or changed offsets. Call it after the partitions have been read.
   [[nodiscard]] std::size_t count_updates(std::span<const FetchItem> items) const;
   // Calls notify(topic, index, item) for each item that belongs in the response, and remembers the offsets
-  // sent. The next fetch starts with the first partition whose records did not fit.
+  // sent. The next fetch starts with the first partition whose records did not fit. Idle partitions without
+  // an error become watched.
   template <class Notify>
   void take_updates(std::span<const FetchItem> items, Notify&& notify);
 
@@ -98,7 +122,7 @@ class FetchSession : public ListNode<FetchSession> {
   }
   [[nodiscard]] std::string_view key_of(const wire::String& name, const wire::Uuid& id) const;
   [[nodiscard]] Partition* find(std::string_view topic, std::int32_t index);
-  void locate(const ClusterView& cluster);
+  void make_pending(Partition& partition);
   void drop_unwanted();
 
   Connection& connection_;
@@ -109,10 +133,11 @@ class FetchSession : public ListNode<FetchSession> {
   std::size_t topic_bytes_ = 0;
   std::vector<Partition> partitions_;  // sorted by topic and index
   std::size_t wanted_ = 0;
-  std::size_t first_ = 0;  // index of the partition to read first
-  // The value of ClusterView::topics_version() when the partitions were last looked up in the cluster view.
-  // The value 0 forces a new lookup.
-  std::uint64_t located_version_ = 0;
+  std::size_t first_ = 0;               // index of the partition to read first
+  std::vector<std::uint32_t> pending_;  // slots; meaningless while the session is invalidated
+  std::unique_ptr<SessionWatch> watch_;
+  Conditions conditions_;
+  bool fetching_ = false;  // true from fill() to take_updates()
 };
 
 template <class Notify>
@@ -120,17 +145,19 @@ void FetchSession::take_updates(std::span<const FetchItem> items, Notify&& notif
   const std::size_t before = first_;
   std::size_t waited_after = partitions_.size();   // first starved partition at or after first_
   std::size_t waited_before = partitions_.size();  // first starved partition before first_
-  std::size_t next = 0;
-  for (std::size_t i = 0; i < partitions_.size(); ++i) {
+  fetching_ = false;
+  pending_.clear();
+  for (const FetchItem& item : items) {
+    const std::size_t i = item.slot;
     Partition& partition = partitions_[i];
-    if (!partition.wanted) continue;
-    const FetchItem& item = items[next++];
+    const bool sound = item.code == wire::ErrorCode::none;
+    partition.pending = false;
+    if (!sound || !item.idle) make_pending(partition);
     std::size_t& waited = i < before ? waited_before : waited_after;
     if (has_waited(item)) waited = std::min(waited, i);
     if (!has_update(partition, item)) continue;
     notify(*partition.topic, partition.index, item);
     // Storing -1 ensures that the partition is also reported once its error clears.
-    const bool sound = item.code == wire::ErrorCode::none;
     partition.high_watermark = sound ? item.high_watermark.value() : -1;
     partition.last_stable = item.last_stable.value();
     partition.log_start = item.log_start.value();
@@ -154,6 +181,8 @@ class FetchSessions {
   [[nodiscard]] std::expected<FetchSession*, wire::ErrorCode> open(Connection& connection,
                                                                    const wire::FetchRequest& request,
                                                                    bool by_id);
+  // Restarts the session's watch if its conditions have changed, and returns true in that case.
+  bool revalidate(FetchSession& session, replica::Readers reader);
   // Deletes the session. A connection also calls this when it closes.
   void close(FetchSession& session);
 
@@ -161,10 +190,12 @@ class FetchSessions {
   [[nodiscard]] FetchSession* begin(Connection& connection, const wire::FetchRequest& request, bool by_id);
   [[nodiscard]] bool update(FetchSession& session, const wire::FetchRequest& request);
   [[nodiscard]] bool make_room(const FetchSession& session, std::size_t bytes);
+  void close_watch(FetchSession& session);
   void count(std::int64_t more);
 
   CoreContext& context_;
-  IntrusiveList<FetchSession> by_use_;  // least recently used first
+  IntrusiveList<FetchSession> by_use_;   // least recently used first
+  IntrusiveList<SessionWatch> closing_;  // watches that other cores may still use
   std::size_t bytes_ = 0;
   std::int64_t open_ = 0;
   obs::Gauge& sessions_;

@@ -552,6 +552,7 @@ void Connection::admit(Claim claim) {
     client_.address = host.contains(':') ? "[" + host + "]:0" : host + ":0";  // the port is not known
   }
   login_ = {.ends_at = claim.ends_at, .done = std::make_unique<const Claim>(std::move(claim))};
+  if (fetch_session != nullptr) fetch_session->invalidate();  // the client's permissions may differ
   quotas.reset();
 }
 

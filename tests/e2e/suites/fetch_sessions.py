@@ -1,10 +1,12 @@
 """Fetch sessions (KIP-227): consumers of many partitions say and hear only what changes, and miss nothing."""
 
+import itertools
 import random
 from collections.abc import Callable
 from typing import Any
 
 from harness.cases import Context, check, check_equal, eventually, test
+from harness.cluster import STEADY, Cluster
 from harness.programs import go_program, java_program
 from harness.protocol import RawClient
 from harness.records import batch_of
@@ -111,3 +113,31 @@ def sessions_save_most_of_the_servers_work(context: Context) -> None:
     used, without = (between - before) / 2000, (after - between) / 200
     context.note(f"CPU of the server for a fetch of {MANY} quiet partitions: {used * 1e6:.0f} us in a session, {without * 1e6:.0f} us without")
     check(2 * used < without, "a session saves too little")
+
+
+@test()
+def an_idle_session_reports_lost_leadership(context: Context) -> None:
+    cluster = Cluster(context, tuning=STEADY).start()
+    cluster.create_topic("t", 1)
+
+    def reported_by_the_leader() -> bool:
+        leader = cluster[cluster.leaders("t")[0]]
+        followers = [node for node in cluster.nodes if node is not leader]
+        with leader.connect() as client:
+            session = fetch(client, 0, 0, {0: 0})["session_id"]
+            if told(fetch(client, session, 1, {})):
+                return False  # the leader has moved
+            epochs = itertools.count(2)
+
+            def errors() -> list[int]:
+                return [each["error_code"] for topic in fetch(client, session, next(epochs), {})["topics"] for each in topic["partitions"]]
+
+            for node in followers:
+                node.pause()
+            eventually(lambda: errors() == [6], 60, what="NOT_LEADER_OR_FOLLOWER (6) from a leader without a majority")
+            for node in followers:
+                node.resume()
+        return True
+
+    eventually(reported_by_the_leader, what="a session on the leader")
+    cluster.stop_all()
