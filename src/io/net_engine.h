@@ -55,6 +55,10 @@ class NetEngine {
   [[nodiscard]] std::uint64_t unsent_bytes(ConnectionId id);
   [[nodiscard]] std::string peer_address(ConnectionId id);
 
+  // Finds the prepared sends whose completions need not end a wait, and makes them non-blocking, so that each
+  // completes during its submission. Returns their number.
+  [[nodiscard]] std::uint32_t make_sends_quiet();
+
   void complete_accept(const Completion& completion);
   void complete_receive(const Completion& completion);
   void complete_send(const Completion& completion);

@@ -24,6 +24,8 @@ namespace {
 constexpr std::uint64_t kSendMax = kGiB;  // below the kernel's 2 GiB cap; larger pieces are continued
 // With MSG_WAITALL, the kernel continues a partial send by itself.
 constexpr int kSendFlags = MSG_NOSIGNAL | MSG_WAITALL;
+constexpr int kQuietSendFlags = MSG_NOSIGNAL | MSG_DONTWAIT;
+constexpr std::uint64_t kQuietBytesMax = 16 * kKiB;  // the default initial size of a TCP send buffer
 // These constants were added in Linux 6.2 and are missing from liburing 2.3.
 constexpr std::uint16_t kReportUsage = 1u << 3;  // IORING_SEND_ZC_REPORT_USAGE
 constexpr std::uint32_t kCopied = 1u << 31;      // IORING_NOTIF_USAGE_ZC_COPIED
@@ -32,6 +34,12 @@ constexpr std::uint32_t kCopied = 1u << 31;      // IORING_NOTIF_USAGE_ZC_COPIED
 // still succeed.
 bool rejects_zero_copy(int result) {
   return result == -EOPNOTSUPP || result == -EINVAL || result == -ENOMEM || result == -ENOBUFS;
+}
+
+std::uint64_t total_bytes(std::span<const iovec> pieces) {
+  std::uint64_t bytes = 0;
+  for (const iovec& piece : pieces) bytes += piece.iov_len;
+  return bytes;
 }
 
 // Returns the socket's TCP_INFO, or zeros if it is unavailable.
@@ -50,6 +58,9 @@ void NetEngine::send(ConnectionId id, std::span<const iovec> pieces) {
   ESC_ASSERT_MSG(!connection->sending, "one send at a time per connection");
   ESC_ASSERT_MSG(!connection->detaching, "a send on a connection that is being detached");
   connection->sending = true;
+  const bool large = pieces.size() > GatherBlock::kPieces || total_bytes(pieces) > kQuietBytesMax;
+  connection->may_be_quiet = !large && !connection->backlogged;
+  connection->backlogged = large;
   load_pieces(*connection, pieces);
   if (connection->connected) prepare_send(*connection);  // otherwise complete_connect() sends
 }
@@ -102,6 +113,21 @@ void NetEngine::prepare_send(Connection& connection) {
   sqe.ioprio = kReportUsage;
 }
 
+std::uint32_t NetEngine::make_sends_quiet() {
+  std::uint32_t count = 0;
+  ring_.for_each_prepared([&](io_uring_sqe& sqe) {
+    if (tag_kind(sqe.user_data) != RequestKind::send) return;
+    Connection& connection = owner_of({.tag = sqe.user_data});
+    if (!connection.may_be_quiet || connection.zero_copy_in_kernel || connection.closing ||
+        !connection.handler->on_sent_may_wait())
+      return;
+    sqe.msg_flags = kQuietSendFlags;
+    connection.quiet = true;
+    ++count;
+  });
+  return count;
+}
+
 void NetEngine::allow_zero_copy(ConnectionId id) {
   Connection* const connection = table_.find(id);
   if (connection == nullptr || connection->closing || connection->link == nullptr) return;
@@ -121,10 +147,8 @@ std::uint64_t NetEngine::unsent_bytes(ConnectionId id) {
 }
 
 bool NetEngine::wants_zero_copy(const Connection& connection) const {
-  if (!connection.zero_copy) return false;
-  std::uint64_t bytes = 0;
-  for (std::uint32_t i = 0; i < connection.pieces_left; ++i) bytes += connection.pieces[i].iov_len;
-  return bytes >= options_.zero_copy_bytes_min;
+  return connection.zero_copy &&
+         total_bytes({connection.pieces, connection.pieces_left}) >= options_.zero_copy_bytes_min;
 }
 
 // Moves the window past `bytes` and past empty pieces.
@@ -165,6 +189,8 @@ void NetEngine::complete_send(const Completion& completion) {
     return complete_notification(connection, completion.result);
   ESC_ASSERT(connection.send_in_kernel);
   connection.send_in_kernel = false;
+  connection.may_be_quiet = false;  // a remainder must wait for room in the socket buffer
+  const bool buffer_full = std::exchange(connection.quiet, false) && completion.result == -EAGAIN;
   const bool zero_copy = std::exchange(connection.zero_copy_in_kernel, false);
   if ((completion.flags & IORING_CQE_F_MORE) != 0) ++connection.notifications;
   if (completion.result > 0) stats_.sent_bytes += static_cast<std::uint64_t>(completion.result);
@@ -174,11 +200,14 @@ void NetEngine::complete_send(const Completion& completion) {
     prepare_send(connection);
     return end_zero_copy(connection, false);
   }
-  if (completion.result < 0) {
+  if (completion.result < 0 && !buffer_full) {
     return begin_close(connection, completion.result == -ETIMEDOUT ? Errc::timeout : Errc::io_error);
   }
-  consume_sent(connection, static_cast<std::uint64_t>(completion.result));
-  if (connection.pieces_left > 0) return prepare_send(connection);
+  if (!buffer_full) consume_sent(connection, static_cast<std::uint64_t>(completion.result));
+  if (connection.pieces_left > 0) {
+    connection.backlogged = true;
+    return prepare_send(connection);
+  }
   if (connection.notifications == 0) finish_send(connection);
 }
 

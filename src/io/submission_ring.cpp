@@ -185,21 +185,20 @@ void SubmissionRing::submit_and_collect() {
   check(io_uring_submit_and_get_events(&ring_));
 }
 
-void SubmissionRing::submit_and_wait(Nanos wait_ns, bool for_disk) {
+void SubmissionRing::submit_and_wait(std::uint32_t completions, Nanos wait_ns, bool for_disk) {
   start();
   ESC_ASSERT(wait_ns > 0);
   if (io_uring_cq_has_overflow(&ring_)) ++stats_.completion_overflows;
   __kernel_timespec timeout{.tv_sec = wait_ns / kSecond, .tv_nsec = wait_ns % kSecond};
-  if (!for_disk && can_wait_idle_) {
-    if (io_uring_sq_ready(&ring_) > 0) check(io_uring_submit(&ring_));
-    io_uring_getevents_arg argument{};
-    argument.ts = reinterpret_cast<std::uintptr_t>(&timeout);
-    constexpr unsigned kFlags = IORING_ENTER_GETEVENTS | IORING_ENTER_EXT_ARG | kEnterNoIowait;
-    return check(io_uring_enter2(static_cast<unsigned>(ring_.ring_fd), 0, 1, kFlags,
-                                 reinterpret_cast<sigset_t*>(&argument), sizeof argument));
-  }
-  io_uring_cqe* first = nullptr;
-  check(io_uring_submit_and_wait_timeout(&ring_, &first, 1, &timeout, nullptr));
+  io_uring_getevents_arg argument{};
+  argument.ts = reinterpret_cast<std::uintptr_t>(&timeout);
+  const unsigned flags =
+      IORING_ENTER_GETEVENTS | IORING_ENTER_EXT_ARG | (!for_disk && can_wait_idle_ ? kEnterNoIowait : 0);
+  // No function of liburing 2.3 submits with kEnterNoIowait, so this function publishes the entries itself.
+  ring_.sq.sqe_head = ring_.sq.sqe_tail;
+  __atomic_store_n(ring_.sq.ktail, ring_.sq.sqe_tail, __ATOMIC_RELEASE);
+  check(io_uring_enter2(static_cast<unsigned>(ring_.ring_fd), io_uring_sq_ready(&ring_), completions, flags,
+                        reinterpret_cast<sigset_t*>(&argument), sizeof argument));
 }
 
 std::span<const Completion> SubmissionRing::take_completions() {

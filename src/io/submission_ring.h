@@ -44,9 +44,14 @@ class SubmissionRing {
   void submit();
   // Submits any queued requests and lets the kernel run this ring's pending task work.
   void submit_and_collect();
-  // Does the same, and then waits up to `wait_ns` for a completion. If `for_disk` is true, the kernel may
-  // count the wait as iowait and keep the CPU frequency high.
-  void submit_and_wait(Nanos wait_ns, bool for_disk);
+  // Does the same, and waits in the same system call for up to `wait_ns`, until `completions` are available.
+  // If `for_disk` is true, the kernel may count the wait as iowait and keep the CPU frequency high.
+  void submit_and_wait(std::uint32_t completions, Nanos wait_ns, bool for_disk);
+  // Calls `visit` for each entry that was prepared since the last submission. `visit` may change the entry.
+  void for_each_prepared(auto visit) {
+    for (unsigned position = ring_.sq.sqe_head; position != ring_.sq.sqe_tail; ++position)
+      visit(ring_.sq.sqes[position & ring_.sq.ring_mask]);
+  }
   // Returns up to kBatch completions. They are copies, so callbacks may submit new requests.
   [[nodiscard]] std::span<const Completion> take_completions();
 

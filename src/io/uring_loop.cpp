@@ -230,7 +230,8 @@ void UringLoopImpl::submit_and_maybe_wait(Nanos wait_until, bool work_waits) {
       ++stats_.waits;
       if (port_ != nullptr) listen_for_datagrams();
       const bool naps = port_ != nullptr && port_->descriptor() < 0;
-      return ring_.submit_and_wait(std::min(wait_ns, naps ? kNap : options_.sleep_max),
+      return ring_.submit_and_wait(1 + net_.make_sends_quiet(),
+                                   std::min(wait_ns, naps ? kNap : options_.sleep_max),
                                    disk_.in_flight() > 0);
     }
   }

@@ -279,6 +279,10 @@ void Links::Channel::on_sent() {
   if (state_ == State::up) links_.handler_.on_sent(peer_->address.node);
 }
 
+bool Links::Channel::on_sent_may_wait() {
+  return up() && datagram_path_ == nullptr && links_.handler_.on_sent_may_wait(peer_->address.node);
+}
+
 void Links::Channel::on_zero_copy_ended(bool copied) {
   ++links_.stats_.zero_copy_ended;
   if (peer_ == nullptr || peer_->zero_copy_said) return;

@@ -113,6 +113,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   void on_connected() override;
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
   void on_sent() override;
+  bool on_sent_may_wait() override;
   void on_closed(Errc reason) override;
   void on_zero_copy_ended(bool copied) override;
 

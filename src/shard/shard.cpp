@@ -343,13 +343,16 @@ bool Shard::start() {
 
 bool Shard::step() {
   turns_.store(turns_.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);  // the only writer
-  if (asleep_) {
-    mesh_.end_sleep(options_.core);
-    asleep_ = false;
-  }
+  const bool woke = std::exchange(asleep_, false);
+  if (woke) mesh_.end_sleep(options_.core);
   if (!control_.failed.load(std::memory_order_relaxed)) {
     const Nanos now = loop_.now();
-    const std::uint32_t work = turn(now);
+    std::uint32_t work = turn(now);
+    // A core may sleep only after an iteration without work. If that iteration precedes the poll, one system
+    // call both submits and waits. A core that was already busy submits first.
+    if (work > 0 && woke && options_.idle == Idle::park && phase_ == Phase::serving &&
+        !control_.failed.load(std::memory_order_relaxed))
+      work = turn(now);
     if (phase_ != Phase::stopped) {
       wait(work, now);
       return true;

@@ -184,6 +184,11 @@ void Connection::on_sent() {
   handler_->on_sent();
 }
 
+bool Connection::on_sent_may_wait() {
+  return owner_sends_ && !closing_ && !handshake_.step_in_progress() && text_.done() &&
+         session_->output().empty() && handler_->on_sent_may_wait();
+}
+
 // --- closing ---
 
 void Connection::reject(std::string_view reason, std::string_view fix) {

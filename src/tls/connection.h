@@ -39,6 +39,7 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   // io::ConnectionHandler, called by the inner Net
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
   void on_sent() override;
+  bool on_sent_may_wait() override;
   void on_closed(Errc reason) override;
 
  private:

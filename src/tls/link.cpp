@@ -193,6 +193,12 @@ void Link::on_sent() {
   handler_->on_sent();
 }
 
+bool Link::on_sent_may_wait() {
+  const bool is_last_chunk =
+      state_ == State::open && owner_sends_ && text_.done() && session_->output().empty();
+  return (state_ == State::plain || is_last_chunk) && handler_->on_sent_may_wait();
+}
+
 // --- closing ---
 
 // The last handshake message may still be in flight. In that case, on_sent() detaches.

@@ -62,6 +62,7 @@ class Link final : public io::TransportHandler, private Handshake::Owner {
   // io::TransportHandler, called by the inner Transport
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
   void on_sent() override;
+  bool on_sent_may_wait() override;
   void on_closed(Errc reason) override;
   void on_connected() override;
   void on_detached(io::AcceptedSocket socket) override;

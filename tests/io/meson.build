@@ -21,6 +21,5 @@ wrapped_symbols = [
   'io_uring_register_buf_ring', 'io_uring_register_buffers_sparse', 'io_uring_register_buffers_update_tag',
   'io_uring_register_iowq_aff', 'io_uring_register_iowq_max_workers', 'io_uring_register_ring_fd',
   'io_uring_register_sync_cancel', 'io_uring_submit', 'io_uring_submit_and_get_events',
-  'io_uring_submit_and_wait_timeout',
 ]
 test_deps = [declare_dependency(link_args: '-Wl,--wrap=' + ',--wrap='.join(wrapped_symbols))]

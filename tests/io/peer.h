@@ -105,6 +105,7 @@ struct Recorder : TransportHandler {
     }
   }
   void on_sent() override { ++sent; }
+  bool on_sent_may_wait() override { return sent_may_wait; }
   void on_closed(Errc why) override {
     ++closed;
     reason = why;
@@ -122,6 +123,7 @@ struct Recorder : TransportHandler {
   std::vector<ReceiveLoan> loans;
   std::vector<AcceptedSocket> detached;
   bool keep_loans = false;
+  bool sent_may_wait = false;
   bool pause_when_heard = false;
   int sent = 0;
   int closed = 0;

@@ -47,6 +47,9 @@ class ConnectionHandler {
   // Reports that the outstanding send is complete. The kernel has accepted every byte and no longer reads the
   // caller's memory. If the connection fails, on_closed() is called instead.
   virtual void on_sent() = 0;
+  // Returns true if no work depends on the outstanding send. The loop asks before it sleeps, and may then
+  // postpone on_sent() until it wakes for another reason. The bytes are sent immediately in either case.
+  [[nodiscard]] virtual bool on_sent_may_wait() { return false; }
   // Reports that either side closed the connection or that it failed. It is called exactly once, after the
   // kernel has stopped using the memory of any outstanding send. `reason` is Errc::closed for an orderly
   // close by either side.

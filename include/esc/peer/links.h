@@ -112,6 +112,8 @@ class LinkHandler {
   virtual void on_service(NodeId node, Service service, ByteView payload) = 0;
   // Reports that the send is complete. Its memory may be reused, and can_send() is true again.
   virtual void on_sent(NodeId node) = 0;
+  // Returns true if no work depends on the outstanding send; see io::ConnectionHandler::on_sent_may_wait().
+  [[nodiscard]] virtual bool on_sent_may_wait(NodeId /*node*/) { return false; }
   // Reports that another connection claims this peer's id. The handler should send any message on the
   // existing link to test whether it is still alive.
   virtual void on_link_doubted(NodeId /*node*/) {}

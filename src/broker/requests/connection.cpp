@@ -516,6 +516,13 @@ void Connection::on_sent() {
   retry();
 }
 
+// Returns true if on_sent() would only release one request, whose memory no other request needs.
+bool Connection::on_sent_may_wait() {
+  if (request_count_ != 1 || requests_.front().close_after || requests_.front().reset_after) return false;
+  return !receive_paused_ && !discards_input_ && stream_ == nullptr && !context_.shutting_down() &&
+         !request_manager_.is_under_pressure();
+}
+
 // Starts the oldest pending request if it was waiting to reach the front of the queue.
 void Connection::start_first() {
   if (closing_ || requests_.empty()) return;

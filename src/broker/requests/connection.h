@@ -38,6 +38,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void open(io::ConnectionId id, ListenerId listener, Nanos now);
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
   void on_sent() override;
+  bool on_sent_may_wait() override;
   void on_closed(Errc reason) override;
 
   // Sends the completed responses. Called whenever a request completes.

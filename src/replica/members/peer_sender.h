@@ -44,6 +44,11 @@ class PeerSender {
   void link_up(std::uint32_t message_bytes_max);
   void link_down();
   void sent();
+  // Returns true if a queued message, or the reuse of a buffer, depends on sent().
+  [[nodiscard]] bool awaits_sent() const {
+    return !control_.empty() || !appends_.empty() || !long_.entries.empty() || service_slot_ != Slot::empty ||
+           catch_up_ == CatchUp::sending;
+  }
 
   // Starts the next send when the link is free. Returns the amount of work done.
   std::uint32_t flush(peer::Links& links, const FrameRing& ring, wal::Log& wal, Nanos now);

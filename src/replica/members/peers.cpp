@@ -183,6 +183,11 @@ void Peers::on_sent(NodeId peer) {
   if (PeerSender* to = sender(peer)) to->sent();
 }
 
+bool Peers::on_sent_may_wait(NodeId peer) {
+  const PeerSender* const to = sender(peer);
+  return to != nullptr && !to->awaits_sent();
+}
+
 void Peers::on_link_doubted(NodeId peer) {
   parts_.membership->remind(peer);
 }

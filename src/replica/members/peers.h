@@ -72,6 +72,7 @@ class Peers final : private peer::LinkHandler {
   void on_message(const raft::Message& message, ByteView payload) override;
   void on_service(NodeId from, peer::Service service, ByteView payload) override;
   void on_sent(NodeId peer) override;
+  bool on_sent_may_wait(NodeId peer) override;
   void on_link_doubted(NodeId peer) override;
   [[nodiscard]] bool on_other_group_count(std::uint16_t groups) override;
 

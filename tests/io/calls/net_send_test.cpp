@@ -9,6 +9,7 @@ namespace {
 
 struct NetSendCalls : NetCallsTest {
   static constexpr int kFlags = MSG_NOSIGNAL | MSG_WAITALL;
+  static constexpr int kQuietFlags = MSG_NOSIGNAL | MSG_DONTWAIT;
   static constexpr int kReportUsage = 8;  // IORING_SEND_ZC_REPORT_USAGE
 
   std::unique_ptr<Client> zero_copy_link(int receive_buffer = 0) {
@@ -31,6 +32,59 @@ TEST_F(NetSendCalls, a_send_raises_no_sigpipe_and_lets_the_kernel_wait_for_room)
   loop->send(bystander->events.id, pieces_of(parts));
   expect_delivery(*bystander, digits);
   EXPECT_EQ(seam.take(), calls({{"SEND", "socket", 10, kFlags}, {"SENDMSG", "socket", "3+5+2", kFlags}}));
+}
+
+TEST_F(NetSendCalls, one_call_submits_and_waits_and_a_quiet_send_does_not_end_the_wait) {
+  seam.advance_clock(0);
+  for (const bool quiet : {false, true}) {
+    bystander->events.sent_may_wait = quiet;
+    send(*bystander, digits);
+    EXPECT_EQ(loop->poll(loop->now() + kMillisecond), 1u);
+    const std::string made =
+        seam.take({"io_uring_enter2", "io_uring_submit", "io_uring_submit_and_get_events"});
+    constexpr unsigned kWait = IORING_ENTER_GETEVENTS | IORING_ENTER_EXT_ARG;
+    constexpr unsigned kNoIowait = 1u << 7;  // depends on the kernel
+    const auto wait = [&](unsigned flags) {
+      return calls({{"io_uring_enter2", 1, quiet ? 2 : 1, flags, kMillisecond}});
+    };
+    EXPECT_TRUE(made == wait(kWait) || made == wait(kWait | kNoIowait)) << made;
+    std::string read;
+    EXPECT_TRUE(poll_until([&] { return (read += bystander->peer.read_available()) == digits; }));
+    seam.forget();
+  }
+}
+
+TEST_F(NetSendCalls, the_remainder_of_a_quiet_send_and_the_next_send_wait_for_room) {
+  seam.advance_clock(0);
+  bystander->events.sent_may_wait = true;
+  for (const int remainder : {10, 6}) {
+    if (remainder == 10) seam.fail("SEND", EAGAIN);
+    if (remainder == 6) seam.shorten("SEND", 4);
+    for (int i = 0; i < 2; ++i) {
+      send(*bystander, digits);
+      expect_delivery(*bystander, digits);
+    }
+    EXPECT_EQ(seam.take(), calls({{"SEND", "socket", 10, kQuietFlags},
+                                  {"SEND", "socket", remainder, kFlags},
+                                  {"SEND", "socket", 10, kFlags}}));
+  }
+}
+
+TEST_F(NetSendCalls, quiet_sends_to_a_full_socket_lose_no_bytes) {
+  seam.advance_clock(0);
+  const auto client = accepted(4096);
+  const int buffer_bytes = 4096;
+  ASSERT_EQ(::setsockopt(client->fd, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes), 0);
+  adopt(*client);
+  client->events.sent_may_wait = true;
+  std::string all;
+  for (int sends = 0; client->events.sent == sends; ++sends) {
+    send(*client, large);
+    all += large;
+    ASSERT_EQ(loop->poll(loop->now() + kMicrosecond), 1u) << "a quiet send completes during its submission";
+  }
+  expect_delivery(*client, all);
+  close(client->events);
 }
 
 TEST_F(NetSendCalls, a_short_send_continues_at_the_first_missing_byte) {

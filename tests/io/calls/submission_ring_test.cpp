@@ -128,34 +128,32 @@ TEST_F(SubmissionRingCalls, an_idle_poll_makes_no_system_call) {
 }
 
 TEST_F(SubmissionRingCalls, only_a_wait_for_the_disk_counts_as_iowait) {
+  constexpr unsigned kWait = IORING_ENTER_GETEVENTS | IORING_ENTER_EXT_ARG;
   seam.advance_clock(0);
   const auto wait = [&](Nanos time) {
     loop->poll(loop->now() + time);
-    return seam.take({"io_uring_enter2", "io_uring_submit_and_wait_timeout"});
+    return seam.take({"io_uring_enter2", "io_uring_submit"});
   };
   change_features(kNoIowaitFeature, 0);
   restart(small_loop());
   for (const int error : {ETIME, EINTR, EAGAIN, EBUSY}) {
     seam.fail("io_uring_enter2", error);
-    EXPECT_EQ(wait(kSecond),
-              calls({{"io_uring_enter2", 0, 1, IORING_ENTER_GETEVENTS | IORING_ENTER_EXT_ARG | kNoIowaitFlag,
-                      100 * kMillisecond}}));
+    EXPECT_EQ(wait(kSecond), calls({{"io_uring_enter2", 0, 1, kWait | kNoIowaitFlag, 100 * kMillisecond}}));
   }
   DiskOp op;
   submit_make_dir(op);
-  EXPECT_EQ(wait(kMillisecond), calls({{"io_uring_submit_and_wait_timeout", 1, kMillisecond}}));
+  EXPECT_EQ(wait(kMillisecond), calls({{"io_uring_enter2", 1, 1, kWait, kMillisecond}}));
   expect_all_done();
   change_features(0, kNoIowaitFeature);
   restart(small_loop());
-  EXPECT_EQ(wait(kMillisecond), calls({{"io_uring_submit_and_wait_timeout", 1, kMillisecond}}));
+  EXPECT_EQ(wait(kMillisecond), calls({{"io_uring_enter2", 0, 1, kWait, kMillisecond}}));
 }
 
 TEST_F(SubmissionRingCalls, a_transient_error_of_the_submission_neither_loses_nor_repeats_a_request) {
   seam.advance_clock(0);
   for (const int error : {EINTR, EAGAIN, EBUSY}) {
     seam.forget();
-    for (const char* name :
-         {"io_uring_submit", "io_uring_submit_and_get_events", "io_uring_submit_and_wait_timeout"})
+    for (const char* name : {"io_uring_submit", "io_uring_submit_and_get_events", "io_uring_enter2"})
       seam.fail(name, error);
     DiskOp op;
     submit_make_dir(op);

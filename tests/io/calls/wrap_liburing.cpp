@@ -2,6 +2,8 @@
 #include <fcntl.h>
 #include <liburing.h>
 
+#include <map>
+
 #include "wrappers.h"
 
 extern "C" int __real_close(int fd);
@@ -90,7 +92,7 @@ Call describe_request(io_uring_sqe& sqe) {
 // A request with a replaced result becomes a message to its own ring: the kernel then posts a completion with
 // that result and the request's tag, and does not run the request.
 void inspect_requests(io_uring& ring) {
-  for (unsigned position = ring.sq.sqe_head; position != ring.sq.sqe_tail; ++position) {
+  for (unsigned position = *ring.sq.khead; position != ring.sq.sqe_tail; ++position) {
     io_uring_sqe& sqe = ring.sq.sqes[position & ring.sq.ring_mask];
     const auto result = Wrappers::enter(describe_request(sqe));
     if (!result) continue;
@@ -108,6 +110,9 @@ std::optional<long> enter_submission(io_uring* ring, Args description) {
   if (!result) inspect_requests(*ring);
   return result;
 }
+
+// The rings that this thread has started under a seam, by descriptor.
+thread_local std::map<int, io_uring*> started_rings;
 
 Nanos timeout_of(const __kernel_timespec* time) {
   return time->tv_sec * kSecond + time->tv_nsec;
@@ -127,29 +132,33 @@ ESC_WRAPPER(int, io_uring_submit_and_get_events, (io_uring * ring)) {
   return result ? static_cast<int>(*result) : __real_io_uring_submit_and_get_events(ring);
 }
 
-ESC_WRAPPER(int, io_uring_submit_and_wait_timeout,
-            (io_uring * ring, io_uring_cqe** first, unsigned count, __kernel_timespec* time,
-             sigset_t* mask)) {
+ESC_WRAPPER(int, io_uring_register_ring_fd, (io_uring * ring)) {
+  if (Wrappers::seam == nullptr) return __real_io_uring_register_ring_fd(ring);
+  started_rings[ring->ring_fd] = ring;
+  const auto result = Wrappers::enter(Call({"io_uring_register_ring_fd"}, {}));
+  return result ? static_cast<int>(*result) : __real_io_uring_register_ring_fd(ring);
+}
+
+ESC_WRAPPER(int, io_uring_enter2,
+            (unsigned fd, unsigned submit, unsigned wait, unsigned flags, io_uring_getevents_arg* more,
+             size_t bytes)) {
   if (Wrappers::seam != nullptr) {
-    if (const auto result =
-            enter_submission(ring, {"io_uring_submit_and_wait_timeout", count, timeout_of(time)}))
+    const Nanos timeout = timeout_of(reinterpret_cast<const __kernel_timespec*>(more->ts));
+    if (const auto result = enter_submission(started_rings.at(static_cast<int>(fd)),
+                                             {"io_uring_enter2", submit, wait, flags, timeout}))
       return static_cast<int>(*result);
   }
-  return __real_io_uring_submit_and_wait_timeout(ring, first, count, time, mask);
+  return __real_io_uring_enter2(fd, submit, wait, flags, more, bytes);
 }
 
 #define ESC_WRAP_LIBURING(...) ESC_WRAP(plain_result, int, __VA_ARGS__)
 
 // clang-format off
-ESC_WRAP_LIBURING(io_uring_enter2, (unsigned fd, unsigned submit, unsigned wait, unsigned flags, io_uring_getevents_arg* more, size_t bytes),
-                  (fd, submit, wait, flags, more, bytes),
-                  "io_uring_enter2", submit, wait, flags, timeout_of(reinterpret_cast<const __kernel_timespec*>(more->ts)))
 ESC_WRAP_LIBURING(io_uring_queue_init_params, (unsigned entries, io_uring* ring, io_uring_params* params), (entries, ring, params),
                   "io_uring_queue_init_params", entries, params->cq_entries, params->flags)
 ESC_WRAP(pointer_result, io_uring_probe*, io_uring_get_probe_ring, (io_uring* ring), (ring), "io_uring_get_probe_ring")
 ESC_WRAP_LIBURING(io_uring_register, (unsigned fd, unsigned what, const void* argument, unsigned count), (fd, what, argument, count),
                   "io_uring_register", what, argument == nullptr ? Arg("") : Arg(*static_cast<const unsigned*>(argument)))
-ESC_WRAP_LIBURING(io_uring_register_ring_fd, (io_uring* ring), (ring), "io_uring_register_ring_fd")
 ESC_WRAP_LIBURING(io_uring_register_buffers_sparse, (io_uring* ring, unsigned count), (ring, count), "io_uring_register_buffers_sparse", count)
 ESC_WRAP_LIBURING(io_uring_register_buffers_update_tag, (io_uring* ring, unsigned at, const iovec* regions, const __u64* tags, unsigned count),
                   (ring, at, regions, tags, count), "io_uring_register_buffers_update_tag", at, gather_text(regions, count))
