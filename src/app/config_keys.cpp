@@ -487,6 +487,12 @@ void add_log_keys(std::vector<ConfigKey>& keys) {
              "Maximum WAL size per Raft group. Above this size, producers wait for a checkpoint."));
   keys.push_back(number(ESC_KEY(tuning.wal.depth), KeyKind::count, 1, 8,
                         "Maximum number of concurrent WAL writes per Raft group."));
+  keys.push_back(duration(
+      ESC_KEY(tuning.wal.idle_watermark_delay_ms), kMillisecond, 5, 200,
+      "Idle time after which a Raft group spends an extra flush to mark its last WAL write as complete. A "
+      "value above the time between records saves that flush. If the node crashes within this time and the "
+      "write is also corrupted, the node discards it without reporting corruption, and only the other "
+      "replicas have its records. Votes, and Raft groups with fewer than three voters, always use 5ms."));
   keys.push_back(duration(ESC_KEY(tuning.checkpoint.interval_ms), kMillisecond, 100, 3'600'000,
                           "Maximum time between checkpoints of a Raft group whose state has changed."));
   keys.push_back(number(ESC_KEY(tuning.checkpoint.bytes), KeyKind::size, 1 * kMi, 1 * kTi,

@@ -130,6 +130,7 @@ replica::RaftGroupOptions group_options(const Config& config, const NodeIdentity
   group.wal.bytes_max = tuning.wal.bytes_max;
   group.wal.spares_min = tuning.wal.spare_segments;
   group.wal.depth = tuning.wal.depth;
+  group.wal.replicated_watermark_after = Nanos{tuning.wal.idle_watermark_delay_ms} * kMillisecond;
   return group;
 }
 

@@ -45,6 +45,7 @@ LogFile::LogFile(io::Disk& disk, io::Files& files, io::Clock& clock, const Optio
       previous_crc_(start.last.header_crc),
       covered_lsn_(start.last.durable_lsn),
       last_content_lsn_(start.last.kind == logfmt::FrameKind::watermark ? 0 : start.last.lsn),
+      last_local_lsn_(last_content_lsn_),
       hard_state_{Term{start.last.vote_term}, NodeId{start.last.voted_for}},
       last_index_(start.last_index),
       written_last_(start.last_index),
@@ -245,7 +246,7 @@ void LogFile::try_hard_state() {
   if (!hard_state_write_.waiting || failed() || in_flight_ == options_.depth || !control_fits()) return;
   hard_state_write_.waiting = false;
   hard_state_ = hard_state_write_.state;
-  last_content_lsn_ = next_lsn_;
+  last_local_lsn_ = last_content_lsn_ = next_lsn_;
   append_control(logfmt::FrameKind::hard_state);
 }
 
@@ -268,7 +269,7 @@ void LogFile::try_reset() {
   released_ = std::max(released_, index);
   live_bytes_.clear();
   live_.for_each([](Segment& segment) { segment.last_index_max = Index{0}; });
-  superseding_lsn_ = last_content_lsn_ = next_lsn_;
+  superseding_lsn_ = last_local_lsn_ = last_content_lsn_ = next_lsn_;
   append_control(logfmt::FrameKind::reset);
 }
 
@@ -367,9 +368,17 @@ bool LogFile::watermark_due() const {
   return last_content_lsn_ > covered_lsn_ || commit_to_record() > covered_commit_;
 }
 
+// Until a watermark covers a frame, recovery takes damage to it for a torn write. A node that loses a vote in
+// this way could vote twice, so only replicated entries wait for the longer time.
+Nanos LogFile::watermark_at() const {
+  const bool restorable = replicated_ && last_local_lsn_ <= covered_lsn_;
+  return last_activity_ +
+         std::max(options_.watermark_after, restorable ? options_.replicated_watermark_after : 0);
+}
+
 std::uint32_t LogFile::write_idle_watermark(Nanos now) {
   if (in_flight_ > 0 || failed() || !watermark_due()) return 0;
-  if (now - last_activity_ < options_.watermark_after) return 0;
+  if (now < watermark_at()) return 0;
   // On a full disk the last blocks are for votes.
   if (!fits(kBlockBytes + reserve_bytes_ / 2)) return 0;
   append_control(logfmt::FrameKind::watermark);
@@ -377,13 +386,10 @@ std::uint32_t LogFile::write_idle_watermark(Nanos now) {
 }
 
 void LogFile::arm_wake_up(Nanos now) {
-  if (timer_.armed() || failed()) return;
+  if (failed()) return;
   Nanos at = pool_.wake_at();
-  if (in_flight_ == 0 && watermark_due()) {
-    const Nanos watermark_at = last_activity_ + options_.watermark_after;
-    at = at == 0 ? watermark_at : std::min(at, watermark_at);
-  }
-  if (at > now) clock_.arm(timer_, at);
+  if (in_flight_ == 0 && watermark_due()) at = at <= now ? watermark_at() : std::min(at, watermark_at());
+  if (at > now && (!timer_.armed() || at < timer_.deadline)) clock_.arm(timer_, at);
 }
 
 void LogFile::notify_if_changed() {

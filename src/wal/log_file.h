@@ -46,6 +46,7 @@ class LogFile final : public Log {
   Index last_index() const override { return reset_write_.waiting ? reset_write_.index : last_index_; }
   void discard_from(Index first) override;
   void set_commit(Index commit) override;
+  void set_replicated(bool replicated) override { replicated_ = replicated; }
   std::uint32_t frame_bytes_max() const override { return logfmt::frame_bytes(logfmt::kPayloadBytesMax); }
   void save_hard_state(const HardState& state, void (*done)(void* context, Errc), void* context) override;
   void reset(Index index, Term term, void (*done)(void* context, Errc), void* context) override;
@@ -111,6 +112,7 @@ class LogFile final : public Log {
   void supersede_from(Index first);
   [[nodiscard]] Index commit_to_record() const;
   [[nodiscard]] bool watermark_due() const;
+  [[nodiscard]] Nanos watermark_at() const;
   bool fail_waiting();
   std::uint32_t write_idle_watermark(Nanos now);
   [[nodiscard]] Index last_of(std::uint64_t position) const;
@@ -144,6 +146,8 @@ class LogFile final : public Log {
   std::uint32_t previous_crc_;
   std::uint64_t covered_lsn_;       // highest watermark in a durable frame
   std::uint64_t last_content_lsn_;  // newest frame that a watermark should cover
+  std::uint64_t last_local_lsn_;    // newest frame that other replicas may be unable to restore
+  bool replicated_ = false;
   HardState hard_state_;
   HardStateWrite hard_state_write_;
   ResetWrite reset_write_;

@@ -532,6 +532,8 @@ Checks raft_group_checks() {
       {"tuning.wal.spare_segments", "16", 16, ESC_OBSERVE(node.group().wal().options().spares_min)},
       {"tuning.wal.bytes_max", "177MiB", 177 * kMiB, ESC_OBSERVE(node.group().wal().options().bytes_max)},
       {"tuning.wal.depth", "8", 8, ESC_OBSERVE(node.group().wal().options().depth)},
+      {"tuning.wal.idle_watermark_delay_ms", "200ms", 200 * kMillisecond,
+       ESC_OBSERVE(node.group().wal().options().replicated_watermark_after)},
       {"tuning.checkpoint.interval_ms", "7s", 7 * kSecond,
        ESC_OBSERVE(node.group().options().checkpoint_interval)},
       {"tuning.checkpoint.bytes", "7MiB", 7 * kMiB, ESC_OBSERVE(node.group().options().checkpoint_bytes)},

@@ -181,6 +181,23 @@ TEST(Log, an_idle_log_writes_one_watermark) {
   EXPECT_EQ(w.log->stats().watermark_frames, 0U) << "nothing new to cover";
 }
 
+TEST(Log, a_vote_gets_its_watermark_early_although_replicated_entries_wait) {
+  World w(13);
+  w.options.replicated_watermark_after = 200 * kMillisecond;
+  ASSERT_TRUE(w.open());
+  w.log->set_replicated(true);
+  w.append_and_drain(1, 10);
+  for (int i = 0; i < 100; ++i) {
+    w.log->do_work(w.clock.now());
+    w.clock.run_for(kMillisecond);
+  }
+  EXPECT_EQ(w.log->stats().watermark_frames, 0U);
+  const Nanos voted_at = w.clock.now();
+  w.save_hard_state({Term{7}, NodeId{2}});
+  while (w.log->stats().watermark_frames == 0) w.turn();
+  EXPECT_LT(w.clock.now() - voted_at, 20 * kMillisecond) << "simulated time";
+}
+
 TEST(Log, notifies_when_writable_again) {
   World w(14);
   ASSERT_TRUE(w.open());

@@ -40,6 +40,7 @@ void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
   group.wal.initial_segment_bytes = s.wal_segment_bytes;
   group.wal.bytes_max = s.wal_bytes_max;
   group.wal.depth = s.wal_depth;
+  group.wal.replicated_watermark_after = s.idle_watermark_delay;
 }
 
 // For those who log in, and for administrators.

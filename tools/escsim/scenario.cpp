@@ -284,6 +284,8 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if (age == Age::forced || age == Age::fresh) return s;
   choose_surroundings(s, Prng(seed).fork(26));
   if (age != Age::lasting) choose_passing_time(s, Prng(seed).fork(27));
+  if (Prng delays = Prng(seed).fork(53); age == Age::newest && delays.chance(1, 3))
+    s.idle_watermark_delay = delays.between(6, 200) * kMillisecond;
   if (age == Age::newest && Prng(seed).fork(29).chance(1, 3)) add_transactions(s, seed);
   return s;
 }
@@ -314,7 +316,7 @@ std::string Scenario::describe() const {
       "nodes={} cores={} groups={} partitions={} producers={} idempotent={} events={} members={} watcher={} "
       "frame={} "
       "wal_segment={} "
-      "depth={} segment={} "
+      "depth={} watermark={}ms segment={} "
       "checkpoint={}ms/{} retain={} rebalance={}ms batch={}/{}ms latency_max={}us slow=1/{}:{}ms "
       "disk_max={}us gap=1/{} drift={}ppm "
       "chaos={}ms | every ms: crash={} power={} stop={} pause={} partition={} reset={} stall={} eio={} "
@@ -324,9 +326,9 @@ std::string Scenario::describe() const {
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
       "jobs={} rivals={} output={} output_ids={} output_compacted={}{}",
       nodes, cores, groups, partitions, producers, idempotent_producers, event_producers, group_members,
-      lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, segment_bytes, ms(checkpoint_interval),
-      checkpoint_bytes, retain_bytes, ms(rebalance_after), batch_events_max, ms(batch_delay),
-      network.latency_max / kMicrosecond, network.slow_one_in, ms(network.slow_max),
+      lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay), segment_bytes,
+      ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after), batch_events_max,
+      ms(batch_delay), network.latency_max / kMicrosecond, network.slow_one_in, ms(network.slow_max),
       loop.disk.max / kMicrosecond, loop.gap_one_in, drift_ppm_max, ms(chaos_time), ms(crash_every),
       ms(power_every), ms(stop_every), ms(pause_every), ms(partition_every), ms(reset_every), ms(stall_every),
       ms(eio_every), ms(full_every), ms(rot_every), ms(wall_every), ms(fuse_every), ms(replace_every),

@@ -36,6 +36,7 @@ struct Scenario {
   std::uint64_t wal_segment_bytes = 64 * kKiB;
   std::uint64_t wal_bytes_max = 4 * kMiB;
   std::uint32_t wal_depth = 2;
+  Nanos idle_watermark_delay = 5 * kMillisecond;
   std::uint64_t segment_bytes = 32 * kKiB;
   Nanos checkpoint_interval = kSecond;
   std::uint64_t checkpoint_bytes = 128 * kKiB;

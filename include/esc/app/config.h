@@ -226,10 +226,11 @@ struct BatchTuning {
 
 // [tuning.wal]. These settings apply to each Raft group.
 struct WalTuning {
-  std::uint64_t segment_bytes = 16 * kMiB;  // size of a zero-filled segment file; a multiple of 4 KiB
-  std::uint32_t spare_segments = 2;         // segments that are prepared in advance
-  std::uint64_t bytes_max = 256 * kMiB;     // above this WAL size, producers wait for a checkpoint
-  std::uint32_t depth = 2;                  // maximum number of writes in flight
+  std::uint64_t segment_bytes = 16 * kMiB;    // size of a zero-filled segment file; a multiple of 4 KiB
+  std::uint32_t spare_segments = 2;           // segments that are prepared in advance
+  std::uint64_t bytes_max = 256 * kMiB;       // above this WAL size, producers wait for a checkpoint
+  std::uint32_t depth = 2;                    // maximum number of writes in flight
+  std::uint32_t idle_watermark_delay_ms = 5;  // idle time before a watermark covers replicated entries
 };
 
 // [tuning.checkpoint]. A checkpoint makes a Raft group's applied state durable, so that its WAL can be

@@ -65,6 +65,9 @@ struct Options {
   std::uint32_t spares_min = 1;
   std::uint32_t depth = 2;                   // maximum number of frames in flight
   Nanos watermark_after = 5 * kMillisecond;  // idle time after which a watermark frame is written
+  // The idle time that applies instead if it is longer, the entries are replicated (see
+  // Log::set_replicated()), and a watermark already covers the last hard state and reset.
+  Nanos replicated_watermark_after = 0;
   BugInjection<InjectedBug> injected_bug;
 };
 
@@ -253,6 +256,8 @@ class Log {
   // After truncating the Raft log, the caller must call discard_from() or write() before passing the new
   // leader's commit index. Otherwise the WAL would record the old, conflicting entries as committed.
   virtual void set_commit(Index commit) = 0;
+  // Sets whether other replicas can restore entries that this WAL loses. The initial value is false.
+  virtual void set_replicated(bool replicated) = 0;
   // Returns the largest supported frame size, including padding.
   [[nodiscard]] virtual std::uint32_t frame_bytes_max() const = 0;
   // Writes the term and vote in a control frame and calls `done` when it is durable. Only one call may be

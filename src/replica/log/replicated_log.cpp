@@ -151,6 +151,7 @@ void ReplicatedLog::drop_open() {
 // --- WAL writes ---
 
 std::uint32_t ReplicatedLog::do_disk_work(Nanos now) {
+  wal_->set_replicated(core_->configuration().voters.size() >= 3);
   // During shutdown, prepare a WAL segment only if writes are waiting for it.
   const bool needed = !context_.shutting_down || writing();
   const std::uint32_t work = needed ? wal_->do_work(now) : 0;
