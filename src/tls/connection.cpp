@@ -135,15 +135,13 @@ void Connection::watch_certificate() {
 // --- records ---
 
 void Connection::receive(ByteView bytes, io::ReceiveLoan loan) {
-  const std::size_t room = session_->room_for(bytes);
-  auto plain = std::make_unique_for_overwrite<std::byte[]>(room);
-  const ByteView found(plain.get(), session_->receive(bytes, {plain.get(), room}));
+  const ByteSpan plain = net_.buffers_->plaintext(loan, session_->room_for(bytes));
+  const ByteView found = plain.first(session_->receive(bytes, plain));
   const bool goes_on = session_->state() == Session::State::open;
   push();  // sends any key update or alert
   if (found.empty()) {
-    net_.inner_.release(loan);
+    net_.release(loan);
   } else {
-    net_.keep(loan, std::move(plain));
     handler_->on_received(found, loan);
   }
   if (goes_on || closing_) return;
@@ -165,7 +163,7 @@ void Connection::send(std::span<const struct iovec> pieces) {
 void Connection::push() {
   if (sending_ || handshake_.step_in_progress()) return;
   if (owner_sends_ && !closing_ && session_->state() == Session::State::open)
-    text_.encrypt(*session_, net_.record_.get());
+    text_.encrypt(*session_, *net_.buffers_);
   if (session_->output().empty()) return;
   in_flight_.swap(session_->output());
   sending_ = true;
@@ -175,7 +173,8 @@ void Connection::push() {
 
 void Connection::on_sent() {
   sending_ = false;
-  std::vector<std::byte>().swap(in_flight_);
+  net_.buffers_->recycle(in_flight_);
+  std::vector<std::byte>().swap(in_flight_);  // an idle client holds no buffer
   push();
   if (sending_) return;
   if (closing_) return net_.inner_.close(inner_);

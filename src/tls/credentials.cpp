@@ -12,13 +12,28 @@ namespace esc::tls {
 namespace {
 
 // The TLS 1.2 cipher suites with forward secrecy and AEAD. TLS 1.3 always provides both.
-constexpr const char* kCiphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
+constexpr const char* kCiphers = "ECDHE+AESGCM+AES128:ECDHE+AESGCM:ECDHE+CHACHA20";
 
 std::unexpected<Error> reject(const std::string& what) {
   const unsigned long code = ERR_peek_last_error();
   const char* const why = code == 0 ? nullptr : ERR_reason_error_string(code);
   ERR_clear_error();
   return fail(Errc::invalid_argument, why == nullptr ? what : what + " (" + why + ")");
+}
+
+// Moves AES-128-GCM to the front of the TLS 1.3 cipher suites, because it needs about a fifth less CPU time
+// than AES-256-GCM. A suite that the system's OpenSSL configuration disables stays disabled.
+bool prefer_aes_128(SSL_CTX* context) {
+  std::string suites;
+  const STACK_OF(SSL_CIPHER)* const enabled = SSL_CTX_get_ciphers(context);
+  for (int i = 0; i < sk_SSL_CIPHER_num(enabled); ++i) {
+    const SSL_CIPHER* const suite = sk_SSL_CIPHER_value(enabled, i);
+    if (SSL_CIPHER_get_kx_nid(suite) != NID_kx_any) continue;  // a TLS 1.2 suite
+    const bool first = SSL_CIPHER_get_id(suite) == TLS1_3_CK_AES_128_GCM_SHA256;
+    suites.insert(first ? 0 : suites.size(), std::string(SSL_CIPHER_get_name(suite)) + ':');
+  }
+  if (!suites.empty()) suites.pop_back();
+  return SSL_CTX_set_ciphersuites(context, suites.c_str()) == 1;
 }
 
 }  // namespace
@@ -47,7 +62,7 @@ Status Credentials::use(const pki::Identity& identity, const pki::Certificates& 
   std::unique_ptr<ssl_ctx_st, Free> context(SSL_CTX_new(TLS_server_method()));
   const int oldest = min_version_ == Version::tls_1_3 ? TLS1_3_VERSION : TLS1_2_VERSION;
   if (context == nullptr || SSL_CTX_set_min_proto_version(context.get(), oldest) != 1 ||
-      SSL_CTX_set_cipher_list(context.get(), kCiphers) != 1)
+      SSL_CTX_set_cipher_list(context.get(), kCiphers) != 1 || !prefer_aes_128(context.get()))
     return reject("the installed OpenSSL does not support TLS 1.2 with AES-GCM");
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |
                                          SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);

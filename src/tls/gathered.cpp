@@ -12,12 +12,14 @@ constexpr std::size_t kSealBytes = 64;        // upper bound on the overhead of 
 
 // Full records are encrypted directly from the caller's memory. Smaller pieces are first combined in
 // `record`.
-void Gathered::encrypt(Session& session, std::byte* record) {
+void Gathered::encrypt(Session& session, Buffers& buffers) {
+  if (done()) return;
+  std::byte* const record = buffers.record();
   std::size_t left = 0;
   for (const struct iovec& piece : rest()) left += piece.iov_len;
   std::vector<std::byte>& output = session.output();
   left = std::min(left, kSendMax);
-  output.reserve(output.size() + left + (left / kRecordBytes + 1) * kSealBytes);
+  buffers.reserve(output, left + (left / kRecordBytes + 1) * kSealBytes);
   std::size_t gathered = 0;
   while (next_ < pieces_.size() && (gathered > 0 || output.size() < kSendMax)) {
     struct iovec& piece = pieces_[next_];

@@ -7,6 +7,7 @@
 #include <span>
 #include <vector>
 
+#include "buffers.h"
 #include "session.h"
 
 namespace esc::tls {
@@ -21,8 +22,8 @@ class Gathered {
   [[nodiscard]] bool done() const { return next_ == pieces_.size(); }
   // Returns the pieces that are not encrypted yet.
   [[nodiscard]] std::span<const struct iovec> rest() const { return std::span(pieces_).subspan(next_); }
-  // Encrypts the next chunk of about 256 KiB. `record` is a scratch buffer of kRecordBytes.
-  void encrypt(Session& session, std::byte* record);
+  // Encrypts the next chunk of about 256 KiB.
+  void encrypt(Session& session, Buffers& buffers);
 
  private:
   std::vector<struct iovec> pieces_;

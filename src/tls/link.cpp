@@ -139,15 +139,13 @@ void Link::answered() {
 // --- records ---
 
 void Link::receive(ByteView bytes, io::ReceiveLoan loan) {
-  const std::size_t room = session_->room_for(bytes);
-  auto plain = std::make_unique_for_overwrite<std::byte[]>(room);
-  const ByteView found(plain.get(), session_->receive(bytes, {plain.get(), room}));
+  const ByteSpan plain = transport_.buffers_->plaintext(loan, session_->room_for(bytes));
+  const ByteView found = plain.first(session_->receive(bytes, plain));
   const Session::State after = session_->state();
   push();  // sends any alert
   if (found.empty()) {
-    transport_.inner_.release(loan);
+    transport_.release(loan);
   } else {
-    transport_.keep(loan, std::move(plain));
     handler_->on_received(found, loan);
   }
   if (after == Session::State::open || state_ != State::open) return;
@@ -172,7 +170,7 @@ void Link::send(std::span<const struct iovec> pieces) {
 
 void Link::push() {
   if (sending_ || owner_closes_ || closed_ || session_ == nullptr || handshake_.step_in_progress()) return;
-  if (owner_sends_ && state_ == State::open) text_.encrypt(*session_, transport_.record_.get());
+  if (owner_sends_ && state_ == State::open) text_.encrypt(*session_, *transport_.buffers_);
   if (session_->output().empty()) return;
   in_flight_.clear();
   in_flight_.swap(session_->output());
@@ -184,6 +182,7 @@ void Link::push() {
 void Link::on_sent() {
   if (state_ == State::plain) return handler_->on_sent();
   sending_ = false;
+  transport_.buffers_->recycle(in_flight_);
   push();
   if (sending_) return;
   if (state_ == State::leaves) return transport_.inner_.close(inner_);

@@ -10,6 +10,14 @@
 #include "esc/base/assert.h"
 
 namespace esc::tls {
+namespace {
+
+// ERR_clear_error() visits every slot of the thread's error queue, even if the queue is empty.
+void clear_any_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
+}  // namespace
 
 // An OpenSSL BIO that reads from Session::input_ and appends to Session::output_.
 struct Wire {
@@ -161,7 +169,7 @@ void Session::advance_handshake(ByteView& bytes) {
 
 std::size_t Session::receive(ByteView bytes, ByteSpan plain) {
   ESC_ASSERT(state_ == State::open && plain.size() >= room_for(bytes));
-  ERR_clear_error();
+  clear_any_errors();
   input_ = bytes;
   unopened_ += bytes.size();
   std::size_t found = 0;
@@ -173,6 +181,7 @@ std::size_t Session::receive(ByteView bytes, ByteSpan plain) {
     if (result == 1) {
       found += step;
       if (SSL_pending(ssl_.get()) == 0) unopened_ = input_.size();
+      if (unopened_ == 0) break;
     } else {
       settle(result);
       if (state_ == State::open) break;
@@ -184,7 +193,7 @@ std::size_t Session::receive(ByteView bytes, ByteSpan plain) {
 void Session::send(ByteView plain) {
   ESC_ASSERT(state_ == State::open);
   if (sends_by_key_ >= sends_per_key_) change_key();
-  ERR_clear_error();
+  clear_any_errors();
   std::size_t written = 0;
   const int result = SSL_write_ex(ssl_.get(), plain.data(), plain.size(), &written);
   if (result != 1) return settle(result);

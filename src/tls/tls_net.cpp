@@ -15,7 +15,7 @@ TlsNet::TlsNet(io::Net& inner, io::Clock& clock, obs::LogSource log, TlsNetOptio
       clock_(clock),
       log_(log),
       options_(std::move(options)),
-      record_(std::make_unique_for_overwrite<std::byte[]>(kRecordBytes)) {}
+      buffers_(std::make_unique<Buffers>()) {}
 
 TlsNet::~TlsNet() = default;
 
@@ -85,9 +85,9 @@ std::vector<io::Net::CertificateEnd> TlsNet::certificate_ends() {
   return ends;
 }
 
-void TlsNet::keep(io::ReceiveLoan loan, std::unique_ptr<std::byte[]> plain) {
-  if (loan.buffer >= plain_.size()) plain_.resize(loan.buffer + 1);
-  plain_[loan.buffer] = std::move(plain);
+void TlsNet::release(io::ReceiveLoan loan) {
+  buffers_->release(loan);
+  inner_.release(loan);
 }
 
 }  // namespace esc::tls

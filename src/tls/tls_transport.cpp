@@ -37,7 +37,7 @@ TlsTransport::TlsTransport(io::Transport& inner, io::Clock& clock, obs::LogSourc
       security_(security),
       keys_(std::make_unique<LinkKeys>(security.secret, security.previous_secret)),
       give_away_(std::move(give_away)),
-      record_(std::make_unique_for_overwrite<std::byte[]>(kRecordBytes)) {}
+      buffers_(std::make_unique<Buffers>()) {}
 
 TlsTransport::~TlsTransport() = default;
 
@@ -108,13 +108,8 @@ void TlsTransport::resume_receive(io::ConnectionId id) {
 }
 
 void TlsTransport::release(io::ReceiveLoan loan) {
-  if (loan.buffer < plain_.size()) plain_[loan.buffer].reset();
+  buffers_->release(loan);
   inner_.release(loan);
-}
-
-void TlsTransport::keep(io::ReceiveLoan loan, std::unique_ptr<std::byte[]> plain) {
-  if (loan.buffer >= plain_.size()) plain_.resize(loan.buffer + 1);
-  plain_[loan.buffer] = std::move(plain);
 }
 
 void TlsTransport::close(io::ConnectionId id) {

@@ -37,6 +37,11 @@ class Client {
     BIO_free(key_text);
     BIO_free(certificate_text);
   }
+  void offer_only(const char* tls12_ciphers, const char* tls13_suites) {
+    EXPECT_EQ(SSL_set_cipher_list(ssl_, tls12_ciphers), 1);
+    EXPECT_EQ(SSL_set_ciphersuites(ssl_, tls13_suites), 1);
+  }
+  [[nodiscard]] int cipher() const { return SSL_CIPHER_get_cipher_nid(SSL_get_current_cipher(ssl_)); }
   // The client trusts no CA, so it rejects every certificate.
   void verify_server() { SSL_set_verify(ssl_, SSL_VERIFY_PEER, nullptr); }
   Client(const Client&) = delete;

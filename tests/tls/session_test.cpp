@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "../../src/tls/buffers.h"
 #include "certificate.h"
 #include "client.h"
 
@@ -69,6 +70,46 @@ TEST_P(TlsSession, changes_its_key_where_the_version_allows_it) {
       << "three are KeyUpdate";
   EXPECT_EQ(talk.client.heard(), "xxxxxxxxxx");
   EXPECT_EQ(talk.heard, "request");
+}
+
+TEST_P(TlsSession, prefers_aes_128_unless_the_client_lacks_it_or_prefers_chacha20) {
+  const auto chosen = [](const char* tls12_ciphers, const char* tls13_suites) {
+    Client client(GetParam());
+    client.offer_only(tls12_ciphers, tls13_suites);
+    Session session(credentials().context());
+    for (int round = 0; round < 3; ++round) {
+      client.hear(std::exchange(session.output(), {}));
+      const std::string sent = client.take();
+      ByteView bytes = as_bytes(sent);
+      if (session.state() == Session::State::shakes_hands) session.advance_handshake(bytes);
+    }
+    return client.is_open() ? client.cipher() : NID_undef;
+  };
+  EXPECT_EQ(chosen("AES256:AES128", "TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256"), NID_aes_128_gcm);
+  EXPECT_EQ(chosen("AES256", "TLS_AES_256_GCM_SHA384"), NID_aes_256_gcm);
+  EXPECT_EQ(chosen("CHACHA20:AES128", "TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256"),
+            NID_chacha20_poly1305);
+}
+
+TEST(TlsBuffers, large_buffers_are_reused_after_their_release_and_never_for_small_messages) {
+  Buffers buffers;
+  const std::byte* const plain = buffers.plaintext({0}, 70'000).data();
+  EXPECT_NE(buffers.plaintext({1}, 70'000).data(), plain);
+  buffers.release({0});
+  EXPECT_NE(buffers.plaintext({2}, 100).data(), plain);
+  EXPECT_NE(buffers.plaintext({3}, 200'000).data(), plain);
+  EXPECT_EQ(buffers.plaintext({4}, 40'000).data(), plain);
+
+  std::vector<std::byte> output(200'000);
+  buffers.recycle(output);
+  buffers.reserve(output, 100);
+  EXPECT_EQ(output.capacity(), 100u);
+  std::vector<std::byte> unsent(5);
+  buffers.reserve(unsent, 50'000);
+  EXPECT_EQ(unsent.size(), 5u);
+  buffers.reserve(output, 50'000);
+  EXPECT_EQ(output.capacity(), 200'000u);
+  EXPECT_TRUE(output.empty());
 }
 
 TEST_P(TlsSession, bytes_arrive_whole_however_the_stream_is_cut) {

@@ -3,7 +3,7 @@
 //
 // Threading: TlsNet runs on the inner Net's core. Handshakes run on another thread (see step.h).
 //
-// Memory: each receive buffer is decrypted into a separate allocation, which is freed when the buffer is
+// Memory: each receive buffer is decrypted into separate memory, which is held until the buffer is
 // released. The inner Net has a limited number of receive buffers, so the memory for decrypted data is
 // limited too. Outgoing data is encrypted in chunks of 256 KiB.
 #pragma once
@@ -21,6 +21,7 @@
 
 namespace esc::tls {
 
+class Buffers;
 class Connection;
 
 struct ListenerTls {
@@ -62,10 +63,7 @@ class TlsNet final : public io::Net {
   void send(io::ConnectionId id, std::span<const struct iovec> pieces) override;
   void pause_receive(io::ConnectionId id) override { inner_.pause_receive(inner_of(id)); }
   void resume_receive(io::ConnectionId id) override { inner_.resume_receive(inner_of(id)); }
-  void release(io::ReceiveLoan loan) override {
-    if (loan.buffer < plain_.size()) plain_[loan.buffer].reset();
-    inner_.release(loan);
-  }
+  void release(io::ReceiveLoan loan) override;
   void close(io::ConnectionId id) override;
   void reset_on_close(io::ConnectionId id) override;
   [[nodiscard]] std::uint64_t acknowledged_bytes(io::ConnectionId id) override {
@@ -86,8 +84,6 @@ class TlsNet final : public io::Net {
   // Returns the TLS connection, or null if the id is stale or belongs to a plaintext connection.
   [[nodiscard]] Connection* find(io::ConnectionId id) const;
   [[nodiscard]] io::ConnectionId inner_of(io::ConnectionId id) const;
-  // Keeps the plaintext alive until `loan` is released.
-  void keep(io::ReceiveLoan loan, std::unique_ptr<std::byte[]> plain);
 
   io::Net& inner_;
   io::Clock& clock_;
@@ -96,8 +92,7 @@ class TlsNet final : public io::Net {
   const TlsNetOptions options_;
   std::vector<std::unique_ptr<Connection>> connections_;
   std::vector<Connection*> free_;
-  std::vector<std::unique_ptr<std::byte[]>> plain_;  // plaintext, indexed by ReceiveLoan::buffer
-  std::unique_ptr<std::byte[]> record_;              // combines small pieces into one TLS record
+  const std::unique_ptr<Buffers> buffers_;
 };
 
 }  // namespace esc::tls

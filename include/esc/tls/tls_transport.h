@@ -8,8 +8,8 @@
 // detach() turns a connection into an AcceptedSocket, which can move to another core and owns the TLS
 // session. The socket must always be passed to adopt() of a TlsTransport, even if it is then closed at once.
 //
-// Memory: decrypted data is freed when its ReceiveLoan is released. An encrypted connection retains up to 0.6
-// MiB of send buffers.
+// Memory: decrypted data is held until its ReceiveLoan is released. An idle encrypted connection retains up
+// to 32 KiB of send buffers.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +25,7 @@
 
 namespace esc::tls {
 
+class Buffers;
 class Link;
 class LinkKeys;
 
@@ -86,8 +87,6 @@ class TlsTransport final : public io::Transport {
   [[nodiscard]] Way way_to(const std::string& host, std::uint16_t port);
   void remember(const std::string& host, std::uint16_t port, Way way);
   void forget(const std::string& host, std::uint16_t port);
-  // Keeps the plaintext alive until `loan` is released.
-  void keep(io::ReceiveLoan loan, std::unique_ptr<std::byte[]> plain);
   // Logs a rate-limited peer_tls_failed warning.
   void complain(std::string_view cause, std::string_view detail, std::string_view peer, std::string_view fix);
 
@@ -103,8 +102,7 @@ class TlsTransport final : public io::Transport {
   std::vector<std::unique_ptr<Link>> links_;  // indexed by ConnectionId::slot
   std::vector<Link*> free_;
   std::vector<Finding> findings_;
-  std::vector<std::unique_ptr<std::byte[]>> plain_;  // plaintext, indexed by ReceiveLoan::buffer
-  std::unique_ptr<std::byte[]> record_;              // combines small pieces into one TLS record
+  const std::unique_ptr<Buffers> buffers_;
 };
 
 }  // namespace esc::tls
