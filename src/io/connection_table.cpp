@@ -43,6 +43,7 @@ Connection* ConnectionTable::take(ConnectionHandler& handler, int fd) {
   connection.detaching = false;
   connection.paused = false;
   connection.zero_copy = false;
+  connection.backlogged = false;
   connection.close_reason = Errc::closed;
   ++open_;
   return &connection;

@@ -88,6 +88,11 @@ TEST(IdleWatermark, the_other_replicas_restore_an_entry_that_is_damaged_within_t
     crash_and_damage_last_entry(victim);
     ASSERT_TRUE(victim.boot().has_value());
     EXPECT_LT(victim.group->wal().last_index(), last);
+    if (!leads) {  // the leader remembers the acknowledgment, so the follower quarantines its replica
+      ASSERT_TRUE(world.run_until([&] { return !victim.damage.empty(); }));
+      victim.crash();
+      world.boot(victim.number);
+    }
     ASSERT_TRUE(world.run_until(
         [&] { return victim.group->commit_index() >= last && victim.group->wal().has(last); }));
     EXPECT_EQ(victim.group->wal().term_at(last), term);

@@ -21,6 +21,13 @@ struct NetSendCalls : NetCallsTest {
     return link;
   }
 
+  // Stops the clock, so that every poll with a deadline after now() waits.
+  void stop_clock() {
+    seam.advance_clock(0);
+    loop->poll(0);
+    seam.forget();
+  }
+
   const std::string digits = "0123456789";
   const std::vector<std::string> parts = {"012", "34567", "89"};
   const std::string large = pattern(2000);
@@ -35,7 +42,7 @@ TEST_F(NetSendCalls, a_send_raises_no_sigpipe_and_lets_the_kernel_wait_for_room)
 }
 
 TEST_F(NetSendCalls, one_call_submits_and_waits_and_a_quiet_send_does_not_end_the_wait) {
-  seam.advance_clock(0);
+  stop_clock();
   for (const bool quiet : {false, true}) {
     bystander->events.sent_may_wait = quiet;
     send(*bystander, digits);
@@ -55,7 +62,7 @@ TEST_F(NetSendCalls, one_call_submits_and_waits_and_a_quiet_send_does_not_end_th
 }
 
 TEST_F(NetSendCalls, the_remainder_of_a_quiet_send_and_the_next_send_wait_for_room) {
-  seam.advance_clock(0);
+  stop_clock();
   bystander->events.sent_may_wait = true;
   for (const int remainder : {10, 6}) {
     if (remainder == 10) seam.fail("SEND", EAGAIN);
@@ -71,7 +78,7 @@ TEST_F(NetSendCalls, the_remainder_of_a_quiet_send_and_the_next_send_wait_for_ro
 }
 
 TEST_F(NetSendCalls, quiet_sends_to_a_full_socket_lose_no_bytes) {
-  seam.advance_clock(0);
+  stop_clock();
   const auto client = accepted(4096);
   const int buffer_bytes = 4096;
   ASSERT_EQ(::setsockopt(client->fd, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes), 0);
