@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::size_t kSendMax = 256 * 1024;  // bytes encrypted per call
 constexpr std::size_t kSealBytes = 64;        // upper bound on the overhead of a TLS record
+static_assert(kSendMax % kRecordBytes == 0);
 
 }  // namespace
 
@@ -20,14 +21,18 @@ void Gathered::encrypt(Session& session, Buffers& buffers) {
   std::vector<std::byte>& output = session.output();
   left = std::min(left, kSendMax);
   buffers.reserve(output, left + (left / kRecordBytes + 1) * kSealBytes);
+  const auto send = [&](ByteView plain) {
+    left -= plain.size();
+    session.send(plain, left > 0);
+  };
   std::size_t gathered = 0;
-  while (next_ < pieces_.size() && (gathered > 0 || output.size() < kSendMax)) {
+  while (next_ < pieces_.size() && (left > 0 || pieces_[next_].iov_len == 0)) {
     struct iovec& piece = pieces_[next_];
     const auto* const from = static_cast<const std::byte*>(piece.iov_base);
     std::size_t step = 0;
     if (gathered == 0 && piece.iov_len >= kRecordBytes) {
       step = kRecordBytes;
-      session.send({from, step});
+      send({from, step});
     } else {
       step = std::min(piece.iov_len, kRecordBytes - gathered);
       std::copy_n(from, step, record + gathered);
@@ -37,7 +42,7 @@ void Gathered::encrypt(Session& session, Buffers& buffers) {
     piece.iov_len -= step;
     if (piece.iov_len == 0) ++next_;
     if (gathered < kRecordBytes && next_ < pieces_.size()) continue;
-    if (gathered > 0) session.send({record, gathered});
+    if (gathered > 0) send({record, gathered});
     gathered = 0;
   }
 }

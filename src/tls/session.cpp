@@ -17,6 +17,16 @@ void clear_any_errors() {
   if (ERR_peek_error() != 0) ERR_clear_error();
 }
 
+// With SSL_MODE_RELEASE_BUFFERS, OpenSSL allocates and frees 17 KiB for each TLS record. This function
+// suspends that mode while more records follow.
+void keep_record_buffer(SSL* ssl, bool keep) {
+  if (keep) {
+    SSL_clear_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
+  } else {
+    SSL_set_mode(ssl, SSL_CTX_get_mode(SSL_get_SSL_CTX(ssl)));
+  }
+}
+
 }  // namespace
 
 // An OpenSSL BIO that reads from Session::input_ and appends to Session::output_.
@@ -177,6 +187,7 @@ std::size_t Session::receive(ByteView bytes, ByteSpan plain) {
   // a successful read.
   while (state_ == State::open && found < plain.size()) {
     std::size_t step = 0;
+    keep_record_buffer(ssl_.get(), input_.size() > SSL3_RT_MAX_PACKET_SIZE);
     const int result = SSL_read_ex(ssl_.get(), plain.data() + found, plain.size() - found, &step);
     if (result == 1) {
       found += step;
@@ -190,11 +201,12 @@ std::size_t Session::receive(ByteView bytes, ByteSpan plain) {
   return found;
 }
 
-void Session::send(ByteView plain) {
+void Session::send(ByteView plain, bool more) {
   ESC_ASSERT(state_ == State::open);
   if (sends_by_key_ >= sends_per_key_) change_key();
   clear_any_errors();
   std::size_t written = 0;
+  keep_record_buffer(ssl_.get(), more);
   const int result = SSL_write_ex(ssl_.get(), plain.data(), plain.size(), &written);
   if (result != 1) return settle(result);
   ESC_ASSERT(written == plain.size());

@@ -59,8 +59,8 @@ class Session {
   // Consumes all of `bytes`, decrypts the complete records into `plain`, and returns the plaintext length.
   [[nodiscard]] std::size_t receive(ByteView bytes, ByteSpan plain);
   // Encrypts `plain` into output(). All records except the last are full. With TLS 1.3, the key is updated
-  // after `sends_per_key` calls.
-  void send(ByteView plain);
+  // after `sends_per_key` calls. `more` announces that another call follows immediately.
+  void send(ByteView plain, bool more = false);
   // Returns the number of send() calls since the last key update.
   [[nodiscard]] std::uint64_t sends_by_key() const { return sends_by_key_; }
   // Updates the sending key (TLS 1.3 KeyUpdate). Returns false if that is not currently possible.
