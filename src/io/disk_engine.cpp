@@ -40,8 +40,8 @@ bool restarts_after_eintr(const DiskOp& op) {
          kind == Kind::allocate || kind == Kind::punch;
 }
 
-bool is_direct_write(const DiskOp& op) {
-  return op.kind == DiskOp::Kind::write && op.file.direct;
+bool is_wal_write(const DiskOp& op) {
+  return op.kind == DiskOp::Kind::write && op.file.durable;
 }
 
 Nanos monotonic_now() {
@@ -92,7 +92,7 @@ void DiskEngine::submit(DiskOp& op) {
 void DiskEngine::issue(DiskOp& op) {
   ++in_kernel_;
   if (is_durable_work(op.kind)) ++writes_in_kernel_;
-  if (is_direct_write(op)) direct_writes_.push_back({&op, monotonic_now()});
+  if (is_wal_write(op)) direct_writes_.push_back({&op, monotonic_now()});
   prepare(op);
 }
 
@@ -235,7 +235,7 @@ void DiskEngine::complete(DiskOp& op, std::int32_t result) {
       return advance(op, result);
     case DiskOp::Kind::read: return advance(op, result);
     case DiskOp::Kind::open:
-      if (result >= 0) op.file = FileHandle{result, is_direct(op.flags)};
+      if (result >= 0) op.file = FileHandle{result, is_direct(op.flags), op.flags.direct_dsync};
       if (result >= 0 && op.flags.random) ::posix_fadvise(result, 0, 0, POSIX_FADV_RANDOM);
       break;
     case DiskOp::Kind::make_dir:
@@ -310,7 +310,7 @@ Nanos DiskEngine::oldest_direct_write() const {
 }
 
 void DiskEngine::finish(DiskOp& op, int os_error) {
-  if (is_direct_write(op)) end_direct_write(op);
+  if (is_wal_write(op)) end_direct_write(op);
   ESC_ASSERT(in_kernel_ > 0);
   --in_kernel_;
   if (is_durable_work(op.kind)) {

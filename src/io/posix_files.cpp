@@ -139,7 +139,7 @@ Result<FileHandle> PosixFiles::open(const std::string& path, OpenFlags flags) {
   if (fd >= 0) {
     if (flags.write && !flags.create) await_direct_writes(fd);
     if (flags.random) (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
-    return FileHandle{fd, is_direct(flags)};
+    return FileHandle{fd, is_direct(flags), flags.direct_dsync};
   }
   if (errno == EINVAL && is_direct(flags)) {
     return fail(Errc::unsupported,

@@ -112,6 +112,7 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   std::uint32_t receive_buffers_lent() const override { return net_.buffers_lent(); }
   std::uint32_t disk_ops_in_flight() const override { return disk_.in_flight(); }
   Nanos oldest_log_write() const override { return disk_.oldest_direct_write(); }
+  WalWrites wal_writes() const override { return {stats_.direct_writes, stats_.direct_write_ns}; }
   std::uint32_t disk_writes_in_flight() const override { return disk_.writes_in_flight(); }
 
  private:

@@ -520,11 +520,13 @@ void Shard::report_whether_serving(Nanos now) {
   control_.wake_main();
 }
 
-// Logs disk stalls. A leader with a stalled disk transfers leadership without logging the cause, so this
-// message identifies the node and the disk.
+// Adapts the read limit and logs disk stalls. A leader with a stalled disk transfers leadership without
+// logging the cause, so this message identifies the node and the disk.
 void Shard::watch_disk(Nanos now) {
   if (now < next_disk_watch_) return;
-  next_disk_watch_ = now + kSleepMax;
+  next_disk_watch_ = now + ReadLimit::kSampleInterval;
+  if (resources_ != nullptr)
+    resources_->scale_read_limit(read_limit_.sample(now, loop_.wal_writes(), control_.wal_slow_at));
   const Nanos waits = loop_.oldest_log_write();
   const Nanos stall = options_.group.timeouts.disk_stall;
   if (waits < stall && disk_hangs_since_ != 0) {

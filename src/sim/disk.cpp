@@ -59,6 +59,10 @@ void SimDisk::submit(io::DiskOp& op) {
                  is_aligned(reinterpret_cast<std::uintptr_t>(op.buffer.data()), kBlockBytes));
     }
   }
+  if (op.kind == Kind::read && op.file.direct) {
+    const auto address = reinterpret_cast<std::uintptr_t>(op.buffer.data());
+    ESC_ASSERT(is_aligned(op.offset | op.buffer.size() | address, kBlockBytes));
+  }
   const std::uint64_t id = next_id_++;
   in_flight_.emplace(id, std::move(entry));
   Nanos at = clock_.now() + prng_.between(latency_.min, latency_.max);

@@ -22,10 +22,15 @@ class Reader {
   };
   [[nodiscard]] Place place_of(const Segment& segment, Offset offset) const;
   void begin(ReadOp& op, Segment& segment);
+  [[nodiscard]] bool goes_direct(const ReadOp& op) const;
+  void open(ReadOp& op);
+  void opened(ReadOp& op, Errc error, int os_error);
+  void continue_buffered(ReadOp& op, ByteView beginning);
   void submit(ReadOp& op);
   void read_piece(ReadOp& op);
   void piece_arrived(ReadOp& op);
   void arrived(ReadOp& op);
+  void remember(const ReadOp& op, std::uint64_t position);
   void finish(ReadOp& op, Errc error);
 
   LogParts& log_;

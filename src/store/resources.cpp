@@ -75,9 +75,9 @@ bool CoreResources::may_read(ReadOp& op) {
   return false;
 }
 
-std::uint64_t CoreResources::begin_piece(std::uint64_t wanted) {
+std::uint64_t CoreResources::begin_piece(std::uint64_t wanted, std::uint64_t alignment) {
   const std::uint64_t left = read_bytes_max() - std::min(read_bytes_, read_bytes_max());
-  const std::uint64_t piece = std::min(wanted, std::max(left, read_bytes_min_));
+  const std::uint64_t piece = std::min(wanted, align_up(std::max(left, read_bytes_min_), alignment));
   read_bytes_ += piece;
   return piece;
 }

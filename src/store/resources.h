@@ -53,6 +53,7 @@ class CoreResources final : public Resources {
  public:
   CoreResources(io::Disk& disk, io::Files* files, const ResourceLimits& limits);
   [[nodiscard]] const ResourceStats& stats() const override { return stats_; }
+  void scale_read_limit(std::uint32_t factor) override { read_factor_ = factor; }
 
   // take_pieces() assigns an iovec array to `op.pieces`. If it returns false, the append is queued and
   // `resume(op)` is called once it has an array.
@@ -66,8 +67,9 @@ class CoreResources final : public Resources {
   // and `resume_read(op)` is called when it may proceed.
   void (*resume_read)(ReadOp& op) = nullptr;
   [[nodiscard]] bool may_read(ReadOp& op);
-  // Reserves and returns the number of bytes to read now, at most `wanted`.
-  [[nodiscard]] std::uint64_t begin_piece(std::uint64_t wanted);
+  // Reserves and returns the number of bytes to read now, at most `wanted`. Both are multiples of
+  // `alignment`.
+  [[nodiscard]] std::uint64_t begin_piece(std::uint64_t wanted, std::uint64_t alignment);
   void end_piece(std::uint64_t bytes);  // resumes queued reads
 
   // Returns false if a compaction is running. Only one runs per core, to limit memory use.
@@ -84,7 +86,9 @@ class CoreResources final : public Resources {
 
  private:
   [[nodiscard]] bool give_pieces(AppendOp& op);
-  [[nodiscard]] std::uint64_t read_bytes_max() const { return std::max(read_bytes_min_, append_bytes_); }
+  [[nodiscard]] std::uint64_t read_bytes_max() const {
+    return std::max(read_factor_ * read_bytes_min_, append_bytes_);
+  }
 
   ResourceStats stats_;
   FileCache cache_;
@@ -97,6 +101,7 @@ class CoreResources final : public Resources {
   std::uint64_t append_bytes_ = 0;  // in flight
   Waiting<AppendOp> appends_;
   const std::uint64_t read_bytes_min_;
+  std::uint32_t read_factor_ = 1;
   std::uint64_t read_bytes_ = 0;  // in flight
   Waiting<ReadOp> reads_;
   std::uint64_t segment_number_ = 0;

@@ -52,7 +52,7 @@ struct Segment {
   SegmentIndex index;
 
   CachedFile file;
-  CachedFile direct_file;    // the same file opened with O_DIRECT, for appends only
+  CachedFile direct_file;    // the same file opened with O_DIRECT
   DirectBlocks::Block tail;  // copy of the partial block that ends at `tail_end`, or null
   std::uint64_t tail_end = 0;
   std::uint64_t allocated_bytes = 0;  // end of the preallocated space; UINT64_MAX if preallocation failed
@@ -68,6 +68,9 @@ struct Segment {
   std::uint64_t write_back_bytes = 0;  // writeback has been requested up to here
   std::uint64_t uncached_bytes = 0;    // page cache eviction has been requested up to here
   std::uint64_t index_saved_bytes = 0;
+  // The latest range of offsets that a consumer read sequentially with O_DIRECT.
+  Offset read_from{0};
+  Offset read_until{0};
 
   [[nodiscard]] std::uint32_t generation() const { return file.name.generation; }
   [[nodiscard]] std::string path(const char* suffix) const {

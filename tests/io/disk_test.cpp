@@ -178,6 +178,21 @@ TEST(Disk, does_metadata_operations) {
   EXPECT_EQ(on_path(*loop, DiskOp::Kind::sync_dir, directory / "nothing"), Errc::not_found);
 }
 
+TEST(Disk, only_durable_writes_count_as_wal_writes) {
+  TemporaryDirectory directory;
+  auto loop = make_loop();
+  const AlignedBytes bytes(kBlockBytes, 3);
+  for (const bool durable : {false, true}) {
+    const FileHandle file = open_file(
+        *loop, directory / "a", {.write = true, .create = true, .direct = true, .direct_dsync = durable});
+    DiskOp op;
+    set_transfer(op, DiskOp::Kind::write, file, 0, bytes.span());
+    ASSERT_EQ(run_op(*loop, op).error, Errc::ok);
+    EXPECT_EQ(loop->wal_writes().count, durable ? 1u : 0u);
+    close_file(*loop, file);
+  }
+}
+
 TEST(Disk, a_punched_range_reads_as_zeroes_and_takes_no_space) {
   TemporaryDirectory directory;
   auto loop = make_loop();

@@ -553,6 +553,82 @@ TEST_F(AppendReadTest, appends_of_several_logs_together_write_no_more_at_once_th
   EXPECT_EQ(order[3], refs[3].bytes.size());
 }
 
+class DirectReadTest : public AppendReadTest {
+ protected:
+  void SetUp() override {
+    AppendReadTest::SetUp();
+    options_.segment_bytes = 4 * kMiB;
+    options_.direct_bytes_min = 4 * kMiB;
+    log_ = PartitionLog::create(disk_, directory_, options_);
+  }
+  // Reads and compares the whole partition log. Returns the number of O_DIRECT reads.
+  std::uint64_t read_everything(std::size_t buffer_bytes, bool background = false) {
+    const std::uint64_t before = resources_->stats().direct_reads;
+    std::vector<std::byte> buffer(buffer_bytes);
+    std::vector<std::byte> all;
+    ReadOp op;
+    op.offset = Offset(0);
+    op.buffer = buffer;
+    op.background = background;
+    while (finish(disk_, op, [&] { log_->read(op); }) == Errc::ok && !op.bytes.empty()) {
+      all.insert(all.end(), op.bytes.begin(), op.bytes.end());
+      wire::BatchIterator batches(op.bytes);
+      while (const auto batch = batches.next()) op.offset = Offset(batch->next_offset());
+    }
+    EXPECT_TRUE(all == joined(batches_)) << log_->last_error();
+    return resources_->stats().direct_reads - before;
+  }
+};
+
+TEST_F(DirectReadTest, only_the_first_consumer_of_synced_records_bypasses_the_page_cache) {
+  fill(40, 1, 20'000);
+  EXPECT_EQ(read_everything(220'000), 0u) << "the page cache still holds the appends";
+  ASSERT_EQ(sync(), Errc::ok);
+  EXPECT_EQ(read_everything(30'000), 0u) << "small reads";
+  EXPECT_EQ(read_everything(220'000, true), 4u);
+  EXPECT_EQ(read_everything(220'000), 4u) << "the background reader does not count as a consumer";
+  EXPECT_EQ(read_everything(220'000), 0u);
+  EXPECT_EQ(read_everything(220'000, true), 4u);
+}
+
+TEST_F(DirectReadTest, a_batch_that_fills_the_buffer_is_read_once) {
+  fill(5, 1, 200'000);
+  ASSERT_EQ(sync(), Errc::ok);
+  std::uint64_t bytes = 0;
+  disk_.fault = [&](const io::DiskOp& op) {
+    bytes += op.kind == io::DiskOp::Kind::read ? op.buffer.size() : 0;
+    return 0;
+  };
+  read_everything(batches_.front().bytes.size());
+  disk_.fault = nullptr;
+  EXPECT_LT(bytes, log_->bytes() + 5 * kBlockBytes);
+}
+
+TEST_F(DirectReadTest, readable_bytes_includes_the_space_for_alignment) {
+  fill(100, 1, 1'000);
+  ASSERT_EQ(sync(), Errc::ok);
+  std::vector<std::byte> bytes;
+  ASSERT_EQ(read(Offset(3), log_->readable_bytes(Offset(3)), bytes), Errc::ok);
+  EXPECT_TRUE(bytes == joined(std::span(batches_).subspan(3)));
+  EXPECT_EQ(resources_->stats().direct_reads, 1u);
+}
+
+TEST_F(DirectReadTest, a_file_system_without_direct_io_is_read_through_the_page_cache) {
+  fill(10, 1, 20'000);
+  ASSERT_EQ(sync(), Errc::ok);
+  disk_.fault = [](const io::DiskOp& op) { return op.flags.direct ? EINVAL : 0; };
+  EXPECT_EQ(read_everything(100'000), 0u);
+}
+
+TEST_F(DirectReadTest, a_missing_last_byte_is_reported_with_its_position) {
+  fill(10, 1, 20'000);
+  ASSERT_EQ(sync(), Errc::ok);
+  std::filesystem::resize_file(directory_ + "/00000000000000000000.log", log_->bytes() - 1);
+  std::vector<std::byte> bytes;
+  EXPECT_EQ(read(Offset(1), kMiB, bytes), Errc::corruption);
+  EXPECT_TRUE(log_->last_error().contains("at byte " + std::to_string(log_->bytes() - 1)));
+}
+
 // A durable write waits for what the device was given before it.
 TEST_F(AppendReadTest, readers_together_read_no_more_at_once_than_they_may) {
   constexpr std::uint32_t kReadBytes = 1'000;
@@ -591,6 +667,11 @@ TEST_F(AppendReadTest, readers_together_read_no_more_at_once_than_they_may) {
     return most;
   };
   EXPECT_LT(read_all(), 2 * kReadBytes) << "what is left may be less than a piece, and is not waited for";
+  resources->scale_read_limit(8);
+  const std::uint64_t raised = read_all();
+  EXPECT_GE(raised, 8 * kReadBytes);
+  EXPECT_LT(raised, 9 * kReadBytes);
+  resources->scale_read_limit(1);
 
   // Beside an append they get as much of the device as it does.
   const auto other = PartitionLog::create(disk_, directory_ + "-other", options_);

@@ -21,6 +21,7 @@ class Twin {
     options_.index_interval_bytes = static_cast<std::uint32_t>(200 + prng_.below(3000));
     options_.write_back_bytes = 4096;
     options_.direct_bytes_min = 4096;
+    options_.direct_read_bytes_min = 12 * kKiB;
     file_system_.reject_direct(prng_.chance(1, 8));
     EXPECT_TRUE(files_.make_directories("/data/g0"));
     start();

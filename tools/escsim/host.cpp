@@ -34,6 +34,7 @@ std::optional<std::uint32_t> checksum_of(const replica::FrameRing& ring, Index i
 void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
   group.store.punch_bytes = 8 * kKiB;       // segments are small here
   group.store.direct_bytes_min = 4 * kKiB;  // and so are appends
+  group.store.direct_read_bytes_min = 12 * kKiB;
   group.wal.cluster_id = kClusterNumber;
   group.wal.node = group.node;
   group.wal.segment_bytes = s.wal_segment_bytes;

@@ -23,7 +23,8 @@ namespace esc::io {
 
 struct FileHandle {
   int fd = -1;
-  bool direct = false;  // opened with O_DIRECT
+  bool direct = false;   // opened with O_DIRECT
+  bool durable = false;  // also opened with O_DSYNC, as only the WAL is
   [[nodiscard]] bool valid() const { return fd >= 0; }
 };
 

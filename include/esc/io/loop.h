@@ -16,6 +16,12 @@
 
 namespace esc::io {
 
+// The number and the total duration of durable WAL writes.
+struct WalWrites {
+  std::uint64_t count = 0;
+  std::uint64_t nanos = 0;
+};
+
 class Loop : public Disk, public Net, public Clock {
  public:
   // Returns this loop's transport for connections to other nodes.
@@ -41,6 +47,8 @@ class Loop : public Disk, public Net, public Clock {
   [[nodiscard]] virtual std::uint32_t disk_ops_in_flight() const = 0;
   // Returns how long the oldest pending durable WAL write has been in flight, or 0 if there is none.
   [[nodiscard]] virtual Nanos oldest_log_write() const { return 0; }
+  // Returns the totals since the loop was created.
+  [[nodiscard]] virtual WalWrites wal_writes() const { return {}; }
 };
 
 }  // namespace esc::io

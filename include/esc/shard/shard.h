@@ -25,6 +25,7 @@
 #include "esc/obs/metrics.h"
 #include "esc/replica/raft_group.h"
 #include "esc/ring/mesh.h"
+#include "esc/shard/read_limit.h"
 #include "esc/store/resources.h"
 #include "esc/tls/tls_net.h"
 #include "esc/tls/tls_transport.h"
@@ -60,6 +61,7 @@ struct NodeControl {
   std::atomic<bool> stop{false};  // set by the main thread
   std::atomic<std::uint32_t> shards_drained{0};
   std::atomic<std::uint32_t> shards_stopped{0};
+  std::atomic<Nanos> wal_slow_at{0};  // see ReadLimit
   std::atomic<bool> failed{false};
   // Set together with `failed` to request a process restart, either to quarantine corrupt data or to change
   // the number of Raft groups.
@@ -244,6 +246,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   Nanos last_work_ = 0;
   Nanos last_iteration_ = 0;
   Nanos drain_deadline_ = 0;
+  ReadLimit read_limit_;
   Nanos next_disk_watch_ = 0;
   Nanos disk_hangs_since_ = 0;  // start of the current disk stall, or 0 if there is none
   // The last time at which at least one Raft group had a leader, or 0 if none has had one. Only core 0 uses

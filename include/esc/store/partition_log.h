@@ -62,6 +62,8 @@ struct Options {
   // Appends of at least this size and below 256 KiB use O_DIRECT. Smaller appends are combined in the page
   // cache, and larger ones use uncached buffered writes. Must be at least kBlockBytes.
   std::uint64_t direct_bytes_min = 16 * kKiB;
+  // Reads of at least this size may use O_DIRECT. Must be at least 3 * kBlockBytes.
+  std::uint64_t direct_read_bytes_min = 64 * kKiB;
   // Before a file is deleted, its space is freed by punching holes of this size. Freeing a large file at once
   // would delay the durable writes queued on the device.
   std::uint64_t punch_bytes = 1 * kMiB;
@@ -122,10 +124,12 @@ struct ReadOp {
   Offset offset;             // the first batch returned contains this offset
   ByteSpan buffer;           // destination; its size limits the read
   bool deleted_too = false;  // allow offsets below the log start offset if their segment still exists
+  bool background = false;   // the reader is not a consumer, so the data is not worth caching
   Done done = nullptr;
   void* context = nullptr;
   // The result: whole batches, starting with the one that contains `offset`. The view points into `buffer`,
-  // but not necessarily at its start.
+  // but not necessarily at its start. Alignment may leave a few blocks of the buffer unused, unless the first
+  // batch needs them.
   ByteView bytes;
   // The required buffer size if the first batch did not fit. The read then succeeds with empty `bytes`. A
   // read at next_offset() also succeeds with empty `bytes`, but leaves this field 0. A read never returns
@@ -135,6 +139,7 @@ struct ReadOp {
   detail::OpState state{};
   Reader* reader = nullptr;
   std::uint64_t arrived = 0;  // bytes read into the buffer so far
+  bool direct = false;
   ReadOp* next = nullptr;
 };
 

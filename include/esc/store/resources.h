@@ -25,7 +25,7 @@ struct ResourceLimits {
   std::uint64_t append_bytes_max = 1024 * 1024;
   // The limit on the total size of the reads in flight. It is small so that reads barely delay WAL writes on
   // the same device. If the appends in flight are larger in total than this value, their size becomes the
-  // read limit. Readers thus get as much bandwidth as writers.
+  // read limit. Readers thus get as much bandwidth as writers. See also Resources::scale_read_limit().
   std::uint32_t read_bytes = 128 * 1024;
   // The limit on open and close operations in flight. Further operations wait in a queue.
   std::uint32_t opens_max = 16;
@@ -44,6 +44,7 @@ struct ResourceStats {
   std::uint64_t position_misses = 0;
   std::uint64_t appends_waited = 0;
   std::uint64_t direct_writes = 0;  // writes with O_DIRECT
+  std::uint64_t direct_reads = 0;
 };
 
 class Resources {
@@ -55,6 +56,8 @@ class Resources {
                                                          const ResourceLimits& limits = {});
   virtual ~Resources() = default;
   [[nodiscard]] virtual const ResourceStats& stats() const = 0;
+  // Sets the limit on reads in flight to `factor` times ResourceLimits::read_bytes.
+  virtual void scale_read_limit(std::uint32_t factor) = 0;
 };
 
 }  // namespace esc::store

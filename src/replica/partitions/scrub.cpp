@@ -69,6 +69,7 @@ void Scrub::read() {
   op_ = {};
   op_.offset = offset_;
   op_.buffer = buffer_;
+  op_.background = true;
   op_.context = this;
   op_.done = [](store::ReadOp& op, Errc code) { static_cast<Scrub*>(op.context)->on_read(code); };
   reading_ = true;

@@ -181,6 +181,7 @@ void SnapshotSource::read_records() {
   read_.offset = request_.offset;
   read_.buffer = buffer_;
   read_.deleted_too = true;
+  read_.background = true;
   read_.context = this;
   read_.done = [](store::ReadOp& op, Errc code) {
     static_cast<SnapshotSource*>(op.context)->on_records(code);
