@@ -75,11 +75,12 @@ enum ExitCode : int {
 }
 
 // Works like server_error() for a partition that the metadata lists. Its leader may still be creating it, so
-// UNKNOWN_TOPIC_OR_PARTITION is transient. If the topic was deleted, the next metadata request fails.
+// an unknown topic or topic id is transient. If the topic was deleted, the next metadata request fails.
 [[nodiscard]] inline Error leader_error(std::string what, wire::ErrorCode code,
                                         std::string_view detail = "") {
   Error error = server_error(std::move(what), code, detail);
-  if (code == wire::ErrorCode::unknown_topic_or_partition) error.code = Errc::not_leader;
+  if (code == wire::ErrorCode::unknown_topic_or_partition || code == wire::ErrorCode::unknown_topic_id)
+    error.code = Errc::not_leader;
   return error;
 }
 

@@ -171,8 +171,6 @@ Status RecordFetcher::receive_fetch(LeaderLink& link) {
       auto& [partition, cursor] = *found;
       if (fetched.error_code == wire::ErrorCode::offset_out_of_range) {
         out_of_range_[partition] = cursor.next;
-      } else if (fetched.error_code == wire::ErrorCode::unknown_topic_id) {
-        fail_partition(cursor, {Errc::not_leader, "the leader does not know partition " + partition.text()});
       } else if (fetched.error_code != wire::ErrorCode::none) {
         fail_partition(cursor, leader_error("cannot read partition " + partition.text(), fetched.error_code));
       } else if (const Status delivered = deliver(partition, cursor, fetched); !delivered) {

@@ -20,7 +20,9 @@ class RecordOutput {
   // Returns the buffer to which the caller appends.
   [[nodiscard]] std::string& buffer() { return buffer_; }
   // Notes that the buffer ends with a complete record. Writes end at such positions where possible.
-  void end_record() { record_ends_.push_back(buffer_.size()); }
+  void end_record() {
+    if (record_ends_.empty() || record_ends_.back() != buffer_.size()) record_ends_.push_back(buffer_.size());
+  }
   // Returns true if only a part of a record has been written.
   [[nodiscard]] bool within_record() const;
   // Notes that the partition may resume at `offset` once everything appended so far has been delivered.
