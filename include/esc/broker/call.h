@@ -27,8 +27,8 @@ struct Call : ListNode<Call> {
   Gather* gather = nullptr;
 };
 
-// Work that is too slow for an event loop. It runs on a background thread (the side thread) and may access
-// only the data that it was given.
+// Work that is too slow for an event loop. It runs on a background thread (a side thread) and may access
+// only the data that it was given. Calls run concurrently and may complete in any order.
 struct SideCall {
   void (*run)(SideCall&) = nullptr;
   // Runs on the sending core after `run` has returned.

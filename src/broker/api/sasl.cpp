@@ -227,7 +227,7 @@ void authenticate_plain(Broker& broker, Request& request, std::string_view messa
   if (!told) return reject(broker, request, "", "the client sent a malformed PLAIN message");
   auto claim = broker.authenticator().examine(Mechanism::plain, told->user, told->acts_for);
   if (!claim) return broker.catalog_waiters().hold(request);
-  if (broker.authenticator().checks == kChecksMax)
+  if (broker.authenticator().checks >= kChecksMax)
     return close_without_response(broker, request, "too many clients are authenticating at the same time");
   auto check = std::make_unique<PasswordCheck>();
   check->request = &request;
@@ -310,7 +310,7 @@ void authenticate_bearer(Broker& broker, Request& request, std::string_view mess
   auto told = auth::parse_bearer(message);
   if (!told) return reject_token(broker, request, "", told.error().message);
   if (!broker.authenticator().knows_users()) return broker.catalog_waiters().hold(request);
-  if (broker.authenticator().checks == kChecksMax)
+  if (broker.authenticator().checks >= kChecksMax)
     return close_without_response(broker, request, "too many clients are authenticating at the same time");
   auto check = std::make_unique<TokenCheck>();
   check->request = &request;

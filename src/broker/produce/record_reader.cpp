@@ -114,7 +114,7 @@ void read_on_side_thread(SideCall& call) {
     read_long(item, plain, room);
     // Release oversized buffers.
     if (plain.bytes_held() > wire::PlainRecords::kBytesMax) plain = {};
-    if (room.size() > wire::PlainRecords::kBytesMax) room = {};
+    if (room.capacity() > wire::PlainRecords::kBytesMax) room = std::vector<std::byte>();
   }
 }
 

@@ -3,8 +3,8 @@
 // the topic specifies a codec, it recompresses the batch before replication, so that all nodes store the same
 // bytes.
 //
-// Threading: the connection's core, to avoid delaying the Raft group. Large batches go to the side thread (a
-// background worker). Memory: each of the two threads has a wire::PlainRecords and an output buffer of
+// Threading: the connection's core, to avoid delaying the Raft group. Large batches go to a side thread (a
+// background worker). Memory: each of these threads has a wire::PlainRecords and an output buffer of
 // similar size.
 #pragma once
 
