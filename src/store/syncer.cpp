@@ -128,7 +128,7 @@ void Syncer::save_indexes() {
     save_index(*segment);
     return;
   }
-  index_image_ = {};
+  index_image_ = std::vector<std::byte>();
   finish(Errc::ok);
 }
 

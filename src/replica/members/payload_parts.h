@@ -36,7 +36,7 @@ class PayloadParts {
   // message.
   [[nodiscard]] ByteView of(NodeId from, const raft::AppendEntries& append) const;
   // Frees the payload.
-  void drop() { bytes_ = {}; }
+  void drop() { bytes_ = std::vector<std::byte>(); }
 
  private:
   NodeId from_;

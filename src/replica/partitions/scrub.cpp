@@ -50,7 +50,7 @@ void Scrub::take(PartitionId id) {
 
 void Scrub::end_pass() {
   under_way_ = false;
-  buffer_ = {};
+  buffer_ = std::vector<std::byte>();
   next_ = now_ + kPassEvery;
   group_.context.logger.info("scrubbed", {{"group", group_.context.options.id},
                                           {"bytes", bytes_},

@@ -143,7 +143,7 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
     return give_up("the leader's checkpoint cannot be decoded");
   }
   checkpoint_ = std::move(*decoded);
-  state_ = {};
+  state_ = std::vector<std::byte>();
   if (group_.context.is_injected(InjectedBug::compaction_not_reported)) {
     for (CheckpointPartition& record : checkpoint_.partitions) record.state.compacted_until = Offset(0);
   }
