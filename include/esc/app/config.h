@@ -299,7 +299,7 @@ struct LimitTuning {
   std::uint32_t connection_requests_max = 256;    // requests in flight per connection
   std::uint32_t connection_bytes_max = 8 * kMiB;  // bytes of requests in flight per connection
   std::int64_t connection_idle_ms = 600'000;      // Kafka's connections.max.idle.ms; -1 = no limit
-  std::uint64_t fetch_session_bytes = 16 * kMiB;  // per data core; 0 disables fetch sessions
+  std::uint64_t fetch_session_bytes = 36 * kMiB;  // per data core; 0 disables fetch sessions
   std::uint32_t topics_max = 10'000;
   std::uint32_t partitions_max = 100'000;  // total for all topics on the node
 };

@@ -132,7 +132,7 @@ struct BrokerOptions {
   std::uint32_t connection_requests_max = 256;
   std::uint32_t connection_bytes_max = 8 * 1024 * 1024;
   Nanos connection_idle = 600 * kSecond;  // idle connection timeout; disabled if negative
-  std::uint64_t fetch_session_bytes = 16 * kMiB;
+  std::uint64_t fetch_session_bytes = 36 * kMiB;
   // The maximum number of connections per core, or 0 if it is unknown. The event loop enforces this limit.
   std::uint64_t connections_max = 0;
   obs::HttpUsage* http_usage = nullptr;         // null if this core does not report the HTTP limits
