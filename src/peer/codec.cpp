@@ -104,6 +104,13 @@ void put(FieldWriter& out, const raft::AppendEntries& m) {
   for (const NodeId node : m.configuration->voters) out.u32(node.value());
   for (const NodeId node : m.configuration->learners) out.u32(node.value());
 }
+void put_window(FieldWriter& out, const std::optional<raft::Window>& window) {
+  out.flag(window.has_value());
+  if (!window) return;
+  out.flag(window->freeing);
+  out.u32(window->entries);
+  out.u64(window->bytes);
+}
 void put(FieldWriter& out, const raft::AppendReply& m) {
   out.u64(m.received.value());
   out.u64(m.durable.value());
@@ -112,6 +119,7 @@ void put(FieldWriter& out, const raft::AppendReply& m) {
   out.u64(m.hint_term.value());
   out.u64(m.round);
   out.flag(m.accepted);
+  put_window(out, m.window);
 }
 void put(FieldWriter& out, const raft::Heartbeat& m) {
   out.u64(m.commit.value());
@@ -121,6 +129,7 @@ void put(FieldWriter& out, const raft::HeartbeatReply& m) {
   out.u64(m.received.value());
   out.u64(m.durable.value());
   out.u64(m.round);
+  put_window(out, m.window);
 }
 void put(FieldWriter& out, const raft::VoteRequest& m) {
   out.u64(m.last_index.value());
@@ -177,6 +186,14 @@ void get(FieldReader& in, raft::AppendEntries& m) {
   if (m.count != 1) in.fail("a configuration is not the only entry of its message");
   get_configuration(in, m.configuration.emplace());
 }
+std::optional<raft::Window> get_window(FieldReader& in) {
+  if (!in.flag()) return std::nullopt;
+  raft::Window window;
+  window.freeing = in.flag();
+  window.entries = in.u32();
+  window.bytes = in.u64();
+  return window;
+}
 void get(FieldReader& in, raft::AppendReply& m) {
   m.received = in.index();
   m.durable = in.index();
@@ -185,6 +202,7 @@ void get(FieldReader& in, raft::AppendReply& m) {
   m.hint_term = in.term();
   m.round = in.u64();
   m.accepted = in.flag();
+  m.window = get_window(in);
 }
 void get(FieldReader& in, raft::Heartbeat& m) {
   m.commit = in.index();
@@ -194,6 +212,7 @@ void get(FieldReader& in, raft::HeartbeatReply& m) {
   m.received = in.index();
   m.durable = in.index();
   m.round = in.u64();
+  m.window = get_window(in);
 }
 void get(FieldReader& in, raft::VoteRequest& m) {
   m.last_index = in.index();

@@ -145,6 +145,14 @@ void Core::on_heartbeat(const Message& message, const Heartbeat& heartbeat, Effe
   send(message.from, hard_state_.term, reply, effects);
 }
 
+// Round 0 confirms no read and does not advance the leader's loss detection.
+void Core::report_progress(Effects& effects) {
+  ESC_ASSERT(effects.has_room());
+  if (role_ != Role::follower || leader_ == NodeId(0)) return;
+  send(leader_, hard_state_.term, HeartbeatReply{.received = verified_, .durable = durable_for_leader()},
+       effects);
+}
+
 void Core::on_install_snapshot(const Message& message, const InstallSnapshot& install, Effects& effects) {
   follow(message, effects);
   if (contradicts(message, install.index, install.index_term, effects)) return;

@@ -168,7 +168,7 @@ bool Core::may_send_catch_up(Progress& peer) const {
 
 // Sends one message if the peer's state and window allow it.
 bool Core::send_append(Progress& peer, Effects& effects) {
-  const Index log_last = log_.last_index();
+  peer.waits_for_window = false;
   switch (peer.state) {
     case ProgressState::regressed:
     case ProgressState::snapshot: return false;
@@ -176,7 +176,7 @@ bool Core::send_append(Progress& peer, Effects& effects) {
       if (peer.probe_sent) return false;
       break;
     case ProgressState::replicate:
-      if (peer.next > log_last) return false;
+      if (peer.next > log_.last_index()) return false;
       if (!window_open(peer)) {
         peer.behind_next = Index(0);  // a stalled peer earns no catch-up credit
         return false;
@@ -184,43 +184,72 @@ bool Core::send_append(Progress& peer, Effects& effects) {
       if (!may_send_catch_up(peer)) return false;
       break;
   }
-  peer.activity_round = round_;
-  const Index prev = peer.next.prev();
-  if (prev < log_.snapshot_index()) {
+  if (peer.next.prev() < log_.snapshot_index()) {
+    peer.activity_round = round_;
     peer.become_snapshot();
     send(peer.node, hard_state_.term, InstallSnapshot{log_.snapshot_index(), log_.snapshot_term()}, effects);
     return false;
   }
-  AppendEntries append;
-  append.prev_index = prev;
-  append.prev_term = log_.term_at(prev);
-  append.commit = commit_;
-  append.round = round_;
-  if (peer.next <= log_last) {
-    append.entries_term = log_.term_at(peer.next);
-    Index last = log_.run_end(peer.next);
-    const Index configuration = configurations_.next_after(prev);
-    if (configuration == peer.next) {
-      append.configuration = *configurations_.at(configuration);
-      last = peer.next;
-    } else if (configuration != Index(0)) {
-      last = std::min(last, configuration.prev());
-    }
-    const std::uint64_t bytes_max = peer.behind_next == Index(0) ? config_.limits.message_bytes_max
-                                                                 : config_.limits.behind_message_bytes_max;
-    const LogSizes::Range range = sizes_.take(prev, last, bytes_max, config_.limits.message_entries_max);
-    append.count = static_cast<std::uint32_t>(range.last - prev);
-    append.bytes = range.bytes;
+  const std::optional<AppendEntries> append = next_append(peer);
+  if (!append) {
+    wait_for_window(peer, effects);
+    return false;
   }
-  send(peer.node, hard_state_.term, append, effects);
+  peer.activity_round = round_;
+  send(peer.node, hard_state_.term, *append, effects);
   if (peer.state == ProgressState::probe) {
     peer.probe_sent = true;
     return false;
   }
   if (peer.inflight.count() == 0) peer.answered = now_;
-  peer.next = peer.next + append.count;
-  peer.inflight.push(peer.next.prev(), append.bytes);
+  peer.next = peer.next + append->count;
+  peer.inflight.push(peer.next.prev(), append->bytes);
+  peer.commit_sent = std::min(commit_, peer.next.prev());
   return true;
+}
+
+std::optional<AppendEntries> Core::next_append(const Progress& peer) const {
+  const Limits& limits = config_.limits;
+  const Index prev = peer.next.prev();
+  AppendEntries append{
+      .prev_index = prev, .prev_term = log_.term_at(prev), .commit = commit_, .round = round_};
+  if (peer.next > log_.last_index()) return append;
+  append.entries_term = log_.term_at(peer.next);
+  Index last = log_.run_end(peer.next);
+  const Index configuration = configurations_.next_after(prev);
+  if (configuration == peer.next) {
+    append.configuration = *configurations_.at(configuration);
+    last = peer.next;
+  } else if (configuration != Index(0)) {
+    last = std::min(last, configuration.prev());
+  }
+  std::uint64_t bytes_max =
+      peer.behind_next == Index(0) ? limits.message_bytes_max : limits.behind_message_bytes_max;
+  // A probe ignores the window, because the peer may be unable to free memory until the logs match.
+  const bool limited = peer.window && peer.state == ProgressState::replicate &&
+                       config_.injected_bug != InjectedBug::window_ignored;
+  const std::uint64_t used =
+      peer.inflight.bytes() + (peer.inflight.count() + 1) * limits.message_overhead_bytes;
+  if (limited) {
+    bytes_max = std::min(bytes_max, peer.window->bytes - std::min(peer.window->bytes, used));
+    if (const Index end = peer.received + peer.window->entries; end > prev) last = std::min(last, end);
+  }
+  const LogSizes::Range range = sizes_.take(prev, last, bytes_max, limits.message_entries_max);
+  const std::uint64_t entries = range.last - std::min(prev, peer.received);
+  if (limited && !peer.window->admits(used + range.bytes, entries, peer.inflight.count() == 0))
+    return std::nullopt;
+  append.count = static_cast<std::uint32_t>(range.last - prev);
+  append.bytes = range.bytes;
+  return append;
+}
+
+// The peer can free only committed entries, and no AppendEntries brings it the commit index during the wait.
+void Core::wait_for_window(Progress& peer, Effects& effects) {
+  peer.waits_for_window = true;
+  const Index commit = std::min(commit_, peer.received);
+  if (commit <= peer.commit_sent) return;
+  peer.commit_sent = commit;
+  send(peer.node, hard_state_.term, Heartbeat{.commit = commit_, .round = round_}, effects);
 }
 
 // The peer reports how far its log equals ours, and how much of that is durable.
@@ -261,6 +290,10 @@ void Core::advance_commit(Effects& effects) {
   if (agreed < term_start_ && config_.injected_bug != InjectedBug::old_term_commit) return;
   commit_to(agreed, effects);
   update_deadline_ = commit_ == log_.last_index() ? now_ + kCommitUpdate : kNever;
+  if (std::ranges::any_of(peers_, &Progress::waits_for_window)) {
+    unsent_ = true;
+    next_deadline_ = 0;
+  }
   step_down_if_removed(effects);
 }
 
@@ -291,6 +324,7 @@ void Core::on_append_reply(const Message& message, const AppendReply& reply, Eff
         break;
       case ProgressState::regressed: break;
     }
+    if (reply.received == peer->received) peer->window = reply.window;
   }
   check_transfer(effects);
   send_appends_to(*peer, effects);
@@ -345,6 +379,7 @@ void Core::on_heartbeat_reply(const Message& message, const HeartbeatReply& repl
       break;
     case ProgressState::regressed: break;
   }
+  if (reply.received == peer->received) peer->window = reply.window;
   confirm_reads(effects);
   check_transfer(effects);
   send_appends_to(*peer, effects);

@@ -23,6 +23,8 @@ void Inflight::free_up_to(Index index) {
 void Progress::become_probe(Index from) {
   ESC_ASSERT(from > match);
   state = ProgressState::probe;
+  window.reset();
+  commit_sent = Index(0);
   next = from;
   received = std::max(match, std::min(received, from.prev()));
   probe_sent = false;

@@ -140,9 +140,7 @@ Errc RaftGroup::accepting() const {
 }
 
 bool RaftGroup::disk_full() const {
-  RaftGroupParts& parts = *parts_;
-  return parts.segments.disk_full() || parts.checkpointer.disk_full() ||
-         (parts.log.disk_is_short() && !parts.checkpointer.makes_room(parts.context.now));
+  return parts_->disk_full();
 }
 
 std::expected<Appended, Errc> RaftGroup::append_batch(Partition& partition, ByteView batch,

@@ -23,11 +23,17 @@ RaftGroupParts::RaftGroupParts(io::Env env, obs::LogSource logger, const RaftGro
 }
 
 std::uint32_t RaftGroupParts::write_segments() {
-  const bool urgent = context.shutting_down || context.recovering || log.disk_is_short();
+  const bool urgent = context.shutting_down || context.recovering || log.disk_is_short() ||
+                      (peers != nullptr && peers->frees_room());
   const std::uint32_t begun =
       segments.do_work(context.now, urgent ? SegmentWriter::Pace::urgent : SegmentWriter::Pace::lazy);
   context.stats.segment_writes += begun;
   return begun;
+}
+
+bool RaftGroupParts::disk_full() {
+  return segments.disk_full() || checkpointer.disk_full() ||
+         (log.disk_is_short() && !checkpointer.makes_room(context.now));
 }
 
 void RaftGroupParts::fail(const std::string& what) {

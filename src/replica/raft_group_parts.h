@@ -37,6 +37,8 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
 
   // Starts writing committed batches to segment files.
   std::uint32_t write_segments();
+  // See RaftGroup::disk_full().
+  [[nodiscard]] bool disk_full();
 
   StateMachine machine;
   Waiters waiters;

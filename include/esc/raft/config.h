@@ -37,6 +37,8 @@ struct Limits {
   std::uint64_t promote_lag_entries_max = 1024;
   // The size assumed for an old entry whose actual size the core no longer tracks.
   std::uint64_t entry_bytes_estimate = 4 * kKiB;
+  // Each message counts this much more against a peer's Window, because the peer pads its writes.
+  std::uint64_t message_overhead_bytes = kBlockBytes;
 };
 
 // Bugs that tests inject to prove that the invariant checkers detect them. Never set in production.
@@ -51,6 +53,7 @@ enum class InjectedBug : std::uint8_t {
   prefix_unchecked,        // appends without looking at prev_term
   progress_outlives_disk,  // counts a member's acknowledgments after its disk was replaced
   learner_counted,         // acknowledgments of learners count for commits
+  window_ignored,          // sends more entries than the follower has memory for
 };
 
 struct Config {

@@ -102,6 +102,8 @@ class Core {
   void set_electable(bool electable) { electable_ = electable; }
   // Reports a new connection to a peer. Messages that were in flight to it are considered lost.
   void peer_connected(NodeId peer, Effects& effects);
+  // Sends the leader an unsolicited HeartbeatReply, to which the driver adds a Window that has grown.
+  void report_progress(Effects& effects);
 
   // --- observers ------------------------------------------------------------------------------
 
@@ -170,6 +172,9 @@ class Core {
   void send_appends(Effects& effects);
   void send_appends_to(Progress& peer, Effects& effects);
   [[nodiscard]] bool send_append(Progress& peer, Effects& effects);
+  // Returns the peer's next message, or nullopt if that message must wait for the peer's Window.
+  [[nodiscard]] std::optional<AppendEntries> next_append(const Progress& peer) const;
+  void wait_for_window(Progress& peer, Effects& effects);
   // Returns true if the peer has stalled with entries in flight.
   [[nodiscard]] bool is_stalled(const Progress& peer) const;
   // Returns true if the other voters can commit without this peer.
@@ -252,7 +257,7 @@ class Core {
   // leader
   Index term_start_;  // index of this term's no-op
   FixedVector<Progress, kPeersMax> peers_;
-  bool unsent_ = false;  // Effects had no room for more messages
+  bool unsent_ = false;  // the next tick has messages to send
   Nanos heartbeat_deadline_ = 0;
   // The time at which an extra heartbeat sends the new commit index to the followers. It is set when the
   // whole Raft log is committed, because no AppendEntries may follow.

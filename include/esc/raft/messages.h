@@ -29,6 +29,22 @@ struct AppendEntries {
   std::optional<Configuration> configuration{};  // set for a configuration entry (count is 1)
 };
 
+// A follower's receive window: the memory that it has for the entries after the reply's `received` index
+// (decision 0051). The follower's driver adds it to replies. A reply without a window imposes no limit.
+struct Window {
+  std::uint64_t bytes = 0;
+  std::uint32_t entries = 0;
+  // True if the follower is short of memory, is freeing some, and will report when it has finished.
+  bool freeing = false;
+
+  // Returns true if the leader may send a message, given the totals that would then be in flight. `alone`
+  // means that no other message is in flight. Such a message may exceed a window that is not going to grow.
+  [[nodiscard]] bool admits(std::uint64_t total_bytes, std::uint64_t total_entries, bool alone) const {
+    return (total_bytes <= bytes && total_entries <= entries) || (alone && !freeing);
+  }
+  friend bool operator==(const Window&, const Window&) = default;
+};
+
 // The response to AppendEntries. A follower sends it when the entries are durable, or immediately if it
 // rejects them or has nothing to write.
 struct AppendReply {
@@ -40,6 +56,7 @@ struct AppendReply {
   Index hint_index{};       // on rejection, the leader retries at or below this index
   Term hint_term{};         // follower's term at hint_index; lets the leader skip whole terms
   std::uint64_t round = 0;  // the request's round, or 0 if a disk completion triggered the reply
+  std::optional<Window> window{};
 };
 
 // Heartbeats and their replies never wait for the disk. `round` is the sequence number of the leader's
@@ -53,6 +70,7 @@ struct HeartbeatReply {
   Index received{};
   Index durable{};
   std::uint64_t round = 0;
+  std::optional<Window> window{};
 };
 
 // Requests a vote (Raft section 5.2) or a pre-vote (dissertation 9.6). A pre-vote checks whether the receiver

@@ -5,10 +5,12 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
 #include "esc/raft/configuration.h"
+#include "esc/raft/messages.h"
 
 namespace esc::raft {
 
@@ -65,6 +67,9 @@ struct Progress {
   // peer is not being throttled.
   Index behind_next;
   Index behind_commit;
+  std::optional<Window> window;   // the peer's memory for the entries after `received`, if it reports that
+  bool waits_for_window = false;  // the next message does not fit in `window`
+  Index commit_sent;              // the commit index that the peer reaches with the messages sent so far
 
   void become_probe(Index from);
   void become_replicate(Index from);

@@ -121,6 +121,17 @@ class FrameRing {
   [[nodiscard]] bool can_take(std::uint64_t payload_bytes, std::uint64_t entries = 1,
                               bool own_frame = false) const;
 
+  // Returns the bytes that are certain to be usable for `payload_bytes` of entries. They include the unused
+  // part of the open frame, and exclude the end of the buffer if those entries might skip it.
+  [[nodiscard]] std::uint64_t bytes_usable_for(std::uint64_t payload_bytes) const;
+  // available() returns the space that would be free if all reclaimable frames were reclaimed.
+  struct Available {
+    std::uint64_t bytes = 0;
+    std::uint64_t entries = 0;
+    const Frame* oldest_needed = nullptr;  // the first frame that is not reclaimable, if there is one
+  };
+  [[nodiscard]] Available available();
+
   // Closes the open frame, if there is one, and queues it for writing.
   void seal();
   [[nodiscard]] bool has_open() const { return open_; }
@@ -196,6 +207,7 @@ class FrameRing {
   [[nodiscard]] std::uint64_t frame_front() const { return frame_front_; }  // oldest frame number
   [[nodiscard]] std::uint64_t bytes_free() const { return memory_.size() - (back_ - front_); }
   [[nodiscard]] std::uint64_t capacity() const { return memory_.size(); }
+  [[nodiscard]] std::uint64_t entry_capacity() const { return entries_.size(); }
   [[nodiscard]] std::uint32_t frame_bytes_max() const { return frame_bytes_max_; }
   [[nodiscard]] std::uint64_t apart_bytes() const { return apart_bytes_; }  // total of heap-allocated frames
 
@@ -217,6 +229,8 @@ class FrameRing {
   void drop_apart(Frame& frame);
   Allocation add_entry(std::uint64_t bytes);
   [[nodiscard]] std::uint64_t sealed_back() const { return open_ ? frame_back_ - 1 : frame_back_; }
+  // Returns the position at which the free space begins once the open frame is sealed.
+  [[nodiscard]] std::uint64_t used_back() const;
   bool open_new(std::uint64_t bytes_needed, std::uint64_t reserve_bytes);
 
   ByteSpan memory_;
@@ -233,6 +247,7 @@ class FrameRing {
   std::uint64_t frame_back_ = 0;
   std::uint64_t write_next_ = 0;       // the next frame to hand to the WAL
   std::uint64_t unsettled_front_ = 0;  // all frames with a lower number contain only settled entries
+  std::uint64_t needed_front_ = 0;     // all frames with a lower number are reclaimable
   std::uint64_t entry_front_ = 0;
   std::uint64_t entry_back_ = 0;
   FixedVector<IndexRun, kIndexRunsMax> runs_;  // ascending by serial

@@ -67,19 +67,42 @@ bool FrameRing::open_new(std::uint64_t bytes_needed, std::uint64_t reserve_bytes
 
 bool FrameRing::can_take(std::uint64_t payload_bytes, std::uint64_t entries, bool own_frame) const {
   if (entries_free() < entries) return false;
-  std::uint64_t back = back_;
   if (open_) {
     const Frame& current = frames_[(frame_back_ - 1) & frame_mask_];
     const std::uint64_t used = logfmt::kFrameHeaderBytes + current.payload_bytes;
     if (!own_frame && used + payload_bytes <= current.bytes_reserved) return true;
-    // Sealing will release the frame's unused space.
-    back = current.position + (current.apart == nullptr ? align_up(used, kBlockBytes) : 0);
   }
+  const std::uint64_t back = used_back();
   if (frames_free() == 0) return false;
   const std::uint64_t needed = align_up(logfmt::kFrameHeaderBytes + payload_bytes, kBlockBytes);
   const std::uint64_t until_end = memory_.size() - back % memory_.size();
   const std::uint64_t skipped = until_end < needed ? until_end : 0;
   return memory_.size() - (back - front_) >= skipped + needed;
+}
+
+std::uint64_t FrameRing::used_back() const {
+  if (!open_) return back_;
+  const Frame& current = frame(frame_back_ - 1);
+  return current.position + (current.apart == nullptr ? logfmt::frame_bytes(current.payload_bytes) : 0);
+}
+
+// open_new() skips less than one frame.
+std::uint64_t FrameRing::bytes_usable_for(std::uint64_t payload_bytes) const {
+  const std::uint64_t back = used_back();
+  const std::uint64_t unused = memory_.size() - (back - front_);
+  const std::uint64_t until_end = memory_.size() - back % memory_.size();
+  if (until_end >= payload_bytes + 2 * std::uint64_t{frame_bytes_max_}) return unused;
+  return unused - std::min({unused, until_end, std::uint64_t{frame_bytes_max_}});
+}
+
+FrameRing::Available FrameRing::available() {
+  for (needed_front_ = std::max(needed_front_, frame_front_); needed_front_ < frame_back_; ++needed_front_) {
+    const Frame& oldest = frame(needed_front_);
+    if (oldest.state == FrameState::durable && oldest.unsettled == 0) continue;
+    return {memory_.size() - (used_back() - oldest.position),
+            entries_.size() - (entry_back_ - oldest.first_serial), &oldest};
+  }
+  return {memory_.size(), entries_.size(), nullptr};
 }
 
 FrameRing::Allocation FrameRing::allocate(std::uint32_t body_bytes, std::uint64_t reserve_bytes) {

@@ -284,10 +284,30 @@ bool ReplicatedLog::room_for(ByteView entries, std::uint32_t count, Term term) {
   const auto spacious = [&] {
     return has_bytes_for(entries.size()) && ring_.entries_free() >= count + kEntriesSpare;
   };
-  if (!spacious() || ring_.crowded()) reclaim(bytes, count + kEntriesSpare, kFramesSpare);
+  reclaim(bytes, count + kEntriesSpare, kFramesSpare);
   const bool own_frame = ring_.has_open() && ring_.open_frame().term != term;
   const bool fits = frees_room(entries) ? ring_.can_take(entries.size(), count, own_frame) : spacious();
   return fits || has_room_beside(entries.size(), count);
+}
+
+raft::Window ReplicatedLog::window() {
+  const std::uint64_t frame = ring_.frame_bytes_max();
+  // The window excludes the reserve, a frame that the end of the buffer may waste, and an eighth for padding.
+  const auto offered = [frame](std::uint64_t bytes) {
+    return (bytes - std::min(bytes, (kReservedFrames + 1) * frame)) / 8 * 7;
+  };
+  const FrameRing::Available available = ring_.available();
+  raft::Window result{
+      .bytes = offered(available.bytes - std::min(available.bytes, ring_.apart_bytes())),
+      .entries = static_cast<std::uint32_t>(available.entries - std::min(available.entries, kEntriesSpare))};
+  if (available.oldest_needed == nullptr) return result;
+  const bool is_short = result.bytes < std::min(frame, offered(ring_.capacity()) / 4 * 3) ||
+                        result.entries < ring_.entry_capacity() / 8 || ring_.apart_bytes() > 0;
+  // Entries of earlier terms commit only together with the leader's no-op, which must not wait for them.
+  const bool will_commit = available.oldest_needed->last_index <= core_->commit_index() ||
+                           core_->log().last_term() == core_->term();
+  result.freeing = is_short && will_commit;
+  return result;
 }
 
 // After leader changes, the ring may be full of entries that can commit only if the new entries are accepted.
@@ -302,7 +322,7 @@ bool ReplicatedLog::has_room_beside(std::uint64_t bytes, std::uint32_t count) co
 
 // Returns true if `bytes` fit regardless of how the entries are split into frames.
 bool ReplicatedLog::has_bytes_for(std::uint64_t bytes) const {
-  return ring_.bytes_free() >= bytes + 2 * std::uint64_t{ring_.frame_bytes_max()} &&
+  return ring_.bytes_usable_for(bytes) >= bytes + kReservedFrames * ring_.frame_bytes_max() &&
          ring_.frames_free() >= kFramesSpare;
 }
 

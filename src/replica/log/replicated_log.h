@@ -81,6 +81,7 @@ class ReplicatedLog {
   void receive(const raft::Message& message, ByteView payload);
   void peer_connected(NodeId peer);
   void peer_unreachable(NodeId peer);
+  void report_progress();
   [[nodiscard]] std::expected<Index, Errc> change_members(const raft::ConfigurationChange& change);
   // Transfers leadership to `to`, or to the most up-to-date member if `to` is 0. Returns false if there is no
   // candidate.
@@ -98,6 +99,8 @@ class ReplicatedLog {
 
   // Returns true if a message's entries, all of `term`, fit in the ring. Reclaims frames if necessary.
   [[nodiscard]] bool room_for(ByteView entries, std::uint32_t count, Term term);
+  // Returns the receive window of a follower. It assumes that the disk has space for the committed entries.
+  [[nodiscard]] raft::Window window();
   // Returns true if the ring has room for the no-op that a new leader must append immediately.
   [[nodiscard]] bool has_room_to_lead();
   // Drops the oldest frames until the requested space is free or the next frame is still needed.

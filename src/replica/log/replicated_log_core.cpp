@@ -50,6 +50,11 @@ void ReplicatedLog::peer_unreachable(NodeId peer) {
   handle_effects();
 }
 
+void ReplicatedLog::report_progress() {
+  core_->report_progress(effects_);
+  handle_effects();
+}
+
 std::expected<Index, Errc> ReplicatedLog::change_members(const raft::ConfigurationChange& change) {
   // Propose the open frame first, because its entries already have indexes.
   if (!seal() || !has_room_to_lead()) return std::unexpected(Errc::busy);

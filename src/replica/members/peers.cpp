@@ -15,6 +15,7 @@ namespace {
 
 // How long a send to a slow peer may pin the oldest frame of a full ring.
 constexpr Nanos kSlowSendWhenCrowded = 100 * kMillisecond;
+constexpr FeatureLevel kLevelOfWindows{4};
 
 // Returns true if the payload contains exactly the announced entries and this release can read them all.
 bool announces(const raft::AppendEntries& append, ByteView payload, FeatureLevel level_max) {
@@ -97,7 +98,8 @@ void Peers::on_message(const raft::Message& message, ByteView payload) {
   long_entries_.drop();
 }
 
-// Entries that do not fit are dropped. The leader detects this from heartbeats and resends them.
+// Entries that do not fit are dropped, and the leader resends them when heartbeats reveal the loss. The
+// receive window makes this rare.
 void Peers::take(const raft::Message& message, ByteView payload) {
   const RaftGroupOptions& options = parts_.context.options;
   const auto* append = std::get_if<raft::AppendEntries>(&message.payload);
@@ -202,10 +204,34 @@ void Peers::send(const raft::Message& message) {
   PeerSender* const to = sender(message.to);
   if (to == nullptr) return;
   if (parts_.membership->is_for_peer(message)) {
-    to->queue(message);
+    to->queue(with_window(message));
   } else {
     parts_.membership->remind(message.to);
   }
+}
+
+// A follower with a full disk cannot promise memory, because it may first need an entry that deletes data.
+raft::Window Peers::window() {
+  raft::Window current = parts_.log.window();
+  current.freeing = current.freeing && !parts_.disk_full();
+  return current;
+}
+
+// Adds the receive window if the message is a reply to the leader.
+raft::Message Peers::with_window(raft::Message message) {
+  if (parts_.context.level < kLevelOfWindows || message.to != parts_.log.core().leader()) return message;
+  const auto add_to = [this](auto* reply) {
+    if (reply != nullptr) frees_room_ = reply->window.emplace(window()).freeing;
+  };
+  add_to(std::get_if<raft::AppendReply>(&message.payload));
+  add_to(std::get_if<raft::HeartbeatReply>(&message.payload));
+  return message;
+}
+
+void Peers::report_freed_room() {
+  if (!frees_room_ || (!parts_.log.core().is_leader() && window().freeing)) return;
+  frees_room_ = false;
+  parts_.log.report_progress();
 }
 
 bool Peers::queue_service(NodeId to, peer::Service service, ByteView payload) {
@@ -241,6 +267,7 @@ std::uint32_t Peers::own_message_bytes_max() const {
 }
 
 std::uint32_t Peers::do_work(Nanos now) {
+  report_freed_room();
   std::uint32_t work = 0;
   for (const auto& to : senders_) {
     work += to->flush(*links_, parts_.ring, parts_.log.reader(), now);

@@ -58,6 +58,8 @@ class Peers final : private peer::LinkHandler {
   // Queues a small service (non-Raft) message, which is not resent if it is lost. Returns false if the
   // previous service message to that node has not been sent yet.
   [[nodiscard]] bool queue_service(NodeId to, peer::Service service, ByteView payload);
+  // Returns true if this follower has reported that it is freeing memory. The leader may be waiting for that.
+  [[nodiscard]] bool frees_room() const { return frees_room_; }
   // Drops the queued entries after leadership is lost.
   void forget_entries();
   // Returns the number of the oldest FrameRing frame that is being sent to a peer, or UINT64_MAX if there is
@@ -83,6 +85,9 @@ class Peers final : private peer::LinkHandler {
   [[nodiscard]] PeerSender* sender(NodeId peer);
   void take(const raft::Message& message, ByteView payload);
   void take_head(const raft::Message& message);
+  [[nodiscard]] raft::Window window();
+  [[nodiscard]] raft::Message with_window(raft::Message message);
+  void report_freed_room();
   void drop_slow_link(Nanos now);
   [[nodiscard]] bool ending() const;
 
@@ -92,6 +97,7 @@ class Peers final : private peer::LinkHandler {
   std::unique_ptr<peer::Links> links_;
   std::vector<std::unique_ptr<PeerSender>> senders_;
   PayloadParts long_entries_;
+  bool frees_room_ = false;
   bool widened_ = false;  // connections to unlisted nodes are allowed
   Nanos leader_heard_at_;
 };
