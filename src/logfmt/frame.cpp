@@ -62,10 +62,10 @@ bool payload_matches(const FrameHeader& header, ByteView payload) {
   return payload.size() == header.payload_bytes && crc32c(payload) == header.payload_crc;
 }
 
-void seal_frame(std::byte* frame, FrameHeader& header) {
+void seal_frame(std::byte* frame, FrameHeader& header, std::optional<std::uint32_t> payload_crc) {
   ESC_ASSERT(fields_are_consistent(header));
   const std::uint32_t used = kFrameHeaderBytes + header.payload_bytes;
-  header.payload_crc = crc32c({frame + kFrameHeaderBytes, header.payload_bytes});
+  header.payload_crc = payload_crc ? *payload_crc : crc32c({frame + kFrameHeaderBytes, header.payload_bytes});
   header.header_crc = checksum_of(header);
   std::memcpy(frame, &header, sizeof header);
   std::memset(frame + used, 0, frame_bytes(header.payload_bytes) - used);

@@ -106,6 +106,7 @@ void Links::Channel::on_closed(Errc reason) {
   state_ = State::free;
   sending_ = false;
   handshake_have_ = 0;
+  lent_ = nullptr;
   assembled_ = 0;
   close_reason_ = Errc::ok;
   links_.channel_closed(*this, reason);
@@ -310,10 +311,11 @@ void Links::Channel::send(std::span<const Outgoing> messages) {
     } else {
       pieces.push_back({header.data(), kHeaderBytes});
     }
-    PayloadInfo payload;
+    PayloadInfo payload{.crc = outgoing.payload_crc.value_or(0)};
     std::uint64_t bytes = 0;
     for (const struct iovec& piece : outgoing.payload) {
-      payload.crc = crc32c({static_cast<const std::byte*>(piece.iov_base), piece.iov_len}, payload.crc);
+      if (!outgoing.payload_crc)
+        payload.crc = crc32c({static_cast<const std::byte*>(piece.iov_base), piece.iov_len}, payload.crc);
       bytes += piece.iov_len;
       pieces.push_back(piece);
     }
@@ -360,33 +362,44 @@ void Links::Channel::take_messages(ByteView bytes) {
     bytes = bytes.subspan(total);
   }
   if (!up() || bytes.empty()) return;
-  ESC_ASSERT(bytes.size() < kHeaderBytes + std::size_t{links_.options_.payload_bytes_max});
-  std::memcpy(assembly_.get(), bytes.data(), bytes.size());
-  assembled_ = bytes.size();
+  bytes = assemble(bytes);
+  ESC_ASSERT(bytes.empty());
 }
 
-// Appends to the partial message in the reassembly buffer and returns the unused bytes.
+// Appends to the incomplete message and returns the unused bytes.
 ByteView Links::Channel::assemble(ByteView bytes) {
-  const auto take = [&](std::size_t total) {
+  const auto take = [&](std::byte* to, std::size_t total) {
     const std::size_t count = std::min(bytes.size(), total - assembled_);
-    std::memcpy(assembly_.get() + assembled_, bytes.data(), count);
+    std::memcpy(to, bytes.data(), count);
     assembled_ += count;
     bytes = bytes.subspan(count);
   };
-  if (assembled_ < kHeaderBytes) take(kHeaderBytes);
+  const bool begins = assembled_ < kHeaderBytes;
+  if (begins) take(assembly_.get() + assembled_, kHeaderBytes);
   if (assembled_ < kHeaderBytes) return {};
   const auto header = decode(HeaderView(assembly_.get(), kHeaderBytes), links_.options_.payload_bytes_max);
   if (!header) {
     protocol_error(header.error());
     return {};
   }
+  const auto* message = std::get_if<raft::Message>(&header->message);
+  if (begins && message != nullptr && message->from == peer_->address.node && header->payload.bytes > 0)
+    lent_ = links_.handler_.payload_memory(*message, header->payload.bytes);
+  std::byte* const payload = lent_ != nullptr ? lent_ : assembly_.get() + kHeaderBytes;
   const std::size_t total = kHeaderBytes + header->payload.bytes;
-  take(total);
+  take(payload + (assembled_ - kHeaderBytes), total);
   if (assembled_ < total) return {};
   assembled_ = 0;
+  lent_ = nullptr;
   ++links_.stats_.messages_assembled;
-  deliver(*header, ByteView(assembly_.get() + kHeaderBytes, header->payload.bytes));
+  deliver(*header, ByteView(payload, header->payload.bytes));
   return bytes;
+}
+
+void Links::Channel::return_payload_memory() {
+  if (lent_ == nullptr) return;
+  std::memcpy(assembly_.get() + kHeaderBytes, lent_, assembled_ - kHeaderBytes);
+  lent_ = nullptr;
 }
 
 void Links::Channel::deliver(const Header& header, ByteView payload) {

@@ -73,6 +73,7 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   // Sets how long a `ready` channel waits for the previous connection to close.
   void wait_until(Nanos deadline) { deadline_ = deadline; }
   void send(std::span<const Outgoing> messages);
+  void return_payload_memory();
 
   [[nodiscard]] bool free() const { return state_ == State::free; }
   [[nodiscard]] bool up() const { return state_ == State::up; }
@@ -175,7 +176,8 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
 
   std::array<std::byte, kMessagesPerSend * kHeaderBytes> headers_{};
   std::unique_ptr<std::byte[]> assembly_;  // reassembly buffer of kHeaderBytes + payload_bytes_max
-  std::size_t assembled_ = 0;
+  std::size_t assembled_ = 0;              // bytes of the incomplete message, including its header
+  std::byte* lent_ = nullptr;  // the handler's memory that holds the payload in place of `assembly_`, or null
 
   std::unique_ptr<DatagramPath> datagram_path_;  // null unless the link is up and has a datagram port
   io::Timer datagram_timer_;

@@ -121,6 +121,10 @@ void Links::close_channels(Peer& peer, Errc reason) {
   }
 }
 
+void Links::return_payload_memory() {
+  for (const auto& channel : channels_) channel->return_payload_memory();
+}
+
 void Links::close(NodeId node, std::string_view why) {
   Peer* const peer = find(node);
   if (peer == nullptr) return;

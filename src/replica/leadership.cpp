@@ -17,6 +17,7 @@ constexpr std::uint64_t kEntriesBehindMax = 1024;
 
 void Leadership::change(const raft::LeadershipChange& change) {
   RaftGroupContext& context = parts_.context;
+  if (parts_.peers != nullptr) parts_.peers->vacate_ring();
   // Even a leader with an uncommitted no-op has an open frame and queued sends to discard.
   if (change.stepped_down || (parts_.leading && !change.is_leader)) lose();
   if (change.is_leader) {

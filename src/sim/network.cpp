@@ -177,6 +177,11 @@ void Network::send(const EndPtr& end, std::span<const struct iovec> pieces) {
     const auto* from = static_cast<const std::byte*>(piece.iov_base);
     end->unsent.insert(end->unsent.end(), from, from + piece.iov_len);
   }
+  if (const auto flip = flips_.find({end->host, end->peer_host});
+      flip != flips_.end() && flip->second < end->unsent.size()) {
+    end->unsent[flip->second] ^= std::byte{1};
+    flips_.erase(flip);
+  }
   if (end->connected) push(end);
 }
 

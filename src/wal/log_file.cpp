@@ -196,7 +196,7 @@ void LogFile::append(logfmt::FrameHeader& header, std::byte* bytes, FrameWrite* 
     header.voted_for = 0;
   if (options_.injected_bug == InjectedBug::watermark_early) header.durable_lsn = next_lsn_ - 1;
   if (options_.injected_bug == InjectedBug::commit_recorded_early) header.commit_index = last_index_.value();
-  logfmt::seal_frame(bytes, header);
+  logfmt::seal_frame(bytes, header, frame != nullptr ? frame->payload_crc : std::nullopt);
 
   Slot& slot = slot_of(header.lsn);
   slot.frame = frame;

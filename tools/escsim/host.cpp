@@ -458,6 +458,9 @@ void Host::observe_group(replica::RaftGroup& group) {
   if (!fresh && view == seen.view) return;
   seen.view = view;
   if (core.is_leader()) world_.model.leader(group.id(), core.term(), node(), boots_);
+  if (world_.scenario.drops_forbidden && group.stats().appends_dropped > 0)
+    world_.model.fail(
+        fmt::format("{}: Raft group {} dropped entries for lack of memory", name_, group.id().value()));
   if (fresh) check_repair(group);
   incarnations_[group.id()] = group.incarnation();
   if (fresh) compare_with_promise(group);

@@ -59,6 +59,24 @@ void hold_up_logs(Scenario& s) {
   s.chaos_time = 8 * kSecond;
 }
 
+// Producers write faster than the disks, so the rings are full. No fault occurs.
+void fill_rings(Scenario& s) {
+  s = Scenario();
+  s.drops_forbidden = true;
+  s.rebalance_after = 0;
+  s.frame_arena_bytes = 256 * kKiB;
+  s.wal_segment_bytes = 512 * kKiB;
+  s.retain_bytes = 2 * kMiB;
+  s.partitions = 8;
+  s.producers = 8;
+  s.consumers = 0;
+  s.in_flight = 5;
+  s.record_bytes_max = 5000;
+  s.think_max = kMillisecond;
+  s.loop.disk.max = 10 * kMillisecond;
+  s.chaos_time = 1500 * kMillisecond;
+}
+
 // Often disconnects a node from the leader of Raft group 0, so that the node misses ACL changes.
 void change_permissions(Scenario& s) {
   s.crash_every = s.power_every = s.stop_every = s.eio_every = s.full_every = s.fuse_every = 0;
@@ -171,6 +189,20 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      Mistake::none,
      Age::fresh,
      hold_up_logs},
+    {.name = "window_ignored",
+     .what = "a leader sends more entries than a follower has memory for",
+     .seeds = 10,
+     .apply =
+         [](shard::ShardOptions& options) { options.group.injected_bug = raft::InjectedBug::window_ignored; },
+     .sign = "dropped entries for lack of memory",
+     .nodes = 3,
+     .surround = fill_rings},
+    {.name = "received_batch_cut",
+     .what = "a follower copies a batch incompletely after it has verified the checksum",
+     .seeds = 10,
+     .apply =
+         [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::received_batch_cut); },
+     .nodes = 3},
     {"old_term_commit", "entries of earlier terms are committed by counting replicas", 300,
      [](shard::ShardOptions& options) { options.group.injected_bug = raft::InjectedBug::old_term_commit; }},
     {"conflict_off_by_one", "a follower keeps the first conflicting entry", 60,
@@ -203,9 +235,8 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
        options.group.replica_injected_bug = replica::InjectedBug::frame_durable_when_submitted;
      }},
     {"hard_state_not_written", "term and vote are never written", 60,
-     [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::hard_state_not_written;
-     }},
+     [](shard::ShardOptions&
+            options) { options.group.replica_injected_bug = replica::InjectedBug::hard_state_not_written; }},
     {"leads_before_noop", "a new leader assigns offsets before its no-op is applied", 200,
      [](shard::ShardOptions& options) {
        options.group.replica_injected_bug = replica::InjectedBug::leads_before_noop;

@@ -45,6 +45,7 @@ struct Scenario {
   std::uint64_t recovery_bytes_per_second = 8 * kMiB;
   std::uint32_t batch_events_max = 16;
   Nanos batch_delay = kMillisecond;
+  bool drops_forbidden = false;  // leaders are stable, so a follower must have memory for all that it is sent
 
   // Clients.
   std::uint32_t in_flight = 3;

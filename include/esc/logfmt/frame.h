@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <type_traits>
 
@@ -147,8 +148,9 @@ enum class HeaderState : std::uint8_t {
 [[nodiscard]] bool payload_matches(const FrameHeader& header, ByteView payload);
 
 // Completes a frame whose payload is already in place after the header. Sets both checksums in `header`,
-// copies the header to `frame`, and zeroes the padding up to frame_bytes().
-void seal_frame(std::byte* frame, FrameHeader& header);
+// copies the header to `frame`, and zeroes the padding up to frame_bytes(). The function reads the payload
+// only if the caller does not pass `payload_crc`.
+void seal_frame(std::byte* frame, FrameHeader& header, std::optional<std::uint32_t> payload_crc = {});
 
 // Computes header_crc and writes the header to `block`, which has kSegmentHeaderBytes bytes.
 void seal_segment_header(std::byte* block, SegmentHeader& header);

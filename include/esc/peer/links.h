@@ -31,6 +31,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -98,6 +99,7 @@ struct Outgoing {
   std::variant<raft::Message, Service> message;  // the link sets `from` and `to`
   // The array must stay valid until send() returns, and the bytes until on_sent() or on_link_down().
   std::span<const struct iovec> payload{};
+  std::optional<std::uint32_t> payload_crc{};  // the payload's CRC-32C, if the caller knows it
 };
 
 class LinkHandler {
@@ -109,6 +111,12 @@ class LinkHandler {
   virtual void on_link_down(NodeId node, Errc reason) = 0;
   // Delivers a Raft message. Its `from` and `to` match the link, so a peer cannot impersonate another node.
   virtual void on_message(const raft::Message& message, ByteView payload) = 0;
+  // Returns memory in which the link assembles a payload that spans receive buffers, or null for the link's
+  // own buffer. The link uses the memory until it delivers the message, closes, or gets
+  // return_payload_memory().
+  [[nodiscard]] virtual std::byte* payload_memory(const raft::Message& /*message*/, std::uint32_t /*bytes*/) {
+    return nullptr;
+  }
   virtual void on_service(NodeId node, Service service, ByteView payload) = 0;
   // Reports that the send is complete. Its memory may be reused, and can_send() is true again.
   virtual void on_sent(NodeId node) = 0;
@@ -180,6 +188,9 @@ class Links {
   // can_send() is true, that no payload exceeds payload_bytes_max(node), and that there are at most
   // kPiecesPerSend payload pieces.
   void send(NodeId node, std::span<const Outgoing> messages);
+
+  // Moves all incomplete payloads from LinkHandler::payload_memory() to the links' own buffers.
+  void return_payload_memory();
 
   // Closes the link and logs `why`. The nodes then reconnect.
   void close(NodeId node, std::string_view why);

@@ -132,6 +132,11 @@ class FrameRing {
   };
   [[nodiscard]] Available available();
 
+  // Returns the address at which allocate() will put the next `payload_bytes` of entries, contiguously in a
+  // new frame, or null if that is not certain. No frame may be open. The next allocation overwrites that
+  // memory.
+  [[nodiscard]] std::byte* next_payload(std::uint32_t payload_bytes);
+
   // Closes the open frame, if there is one, and queues it for writing.
   void seal();
   [[nodiscard]] bool has_open() const { return open_; }
@@ -177,6 +182,9 @@ class FrameRing {
     std::uint64_t frame = 0;
   };
   [[nodiscard]] Slice slice(Index first, Index last, std::uint64_t bytes_max = UINT64_MAX) const;
+
+  // Returns the CRC-32C of the slice's bytes.
+  [[nodiscard]] std::uint32_t crc_of(const Slice& part) const;
 
   // Drops the oldest frame if the frame is durable, all its entries are settled, and its number is below
   // `limit`. Calls `on_entry(EntryRecord&)` for each entry of the dropped frame, oldest first. Returns false
@@ -231,6 +239,7 @@ class FrameRing {
   [[nodiscard]] std::uint64_t sealed_back() const { return open_ ? frame_back_ - 1 : frame_back_; }
   // Returns the position at which the free space begins once the open frame is sealed.
   [[nodiscard]] std::uint64_t used_back() const;
+  [[nodiscard]] std::uint64_t useful_frame_bytes(std::uint64_t bytes_needed) const;
   bool open_new(std::uint64_t bytes_needed, std::uint64_t reserve_bytes);
 
   ByteSpan memory_;

@@ -25,6 +25,7 @@ enum class InjectedBug : std::uint8_t {
   event_ids_by_local_clock,      // expires event ids by the local clock instead of Raft log time
   damage_keeps_incarnation,      // gives an empty replica the identity of the damaged one it replaces
   producers_kept_at_step_down,   // keeps the sequence numbers of batches lost at step-down
+  received_batch_cut,            // omits the last bytes of a batch that was not assembled in the ring
   old_copy_is_member,            // lets a replica participate after its data was rolled back
   renewals_ignored,              // fails to detect the restoration of a data copy from the same run
   own_clock_expires,             // expires data by the local clock instead of the cluster clock

@@ -67,6 +67,8 @@ class Network {
   [[nodiscard]] bool blocked(HostNumber from, HostNumber to) const { return blocked_.contains({from, to}); }
   // Resets every connection between the two hosts.
   void reset(HostNumber a, HostNumber b);
+  // Flips one bit of the byte at `position` in the next send from one host to the other that is long enough.
+  void flip_bit(HostNumber from, HostNumber to, std::size_t position) { flips_[{from, to}] = position; }
   // Kills the host's process, with its listeners and connections. If `power` is true, the call simulates a
   // power failure, and the host does not respond until boot(). Peers then see a timeout, or a connection
   // reset after the host has booted.
@@ -169,6 +171,7 @@ class Network {
   std::map<std::pair<HostNumber, std::uint16_t>, Listener> listeners_;
   std::uint16_t next_port_ = 20'000;
   std::set<std::pair<HostNumber, HostNumber>> blocked_;
+  std::map<std::pair<HostNumber, HostNumber>, std::size_t> flips_;
   std::set<HostNumber> silent_;  // hosts that are powered off
   struct Dial {
     EndPtr end;

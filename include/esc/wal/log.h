@@ -92,6 +92,7 @@ struct FrameWrite {
   Index last_index;
   Done done = nullptr;
   void* context = nullptr;
+  std::optional<std::uint32_t> payload_crc{};  // the payload's CRC-32C, if the caller knows it
   // Filled by write().
   Lsn lsn;
   std::uint32_t frame_bytes = 0;  // header + payload, padded

@@ -4,6 +4,8 @@
 #include <bit>
 #include <utility>
 
+#include "entries_crc.h"
+
 namespace esc::replica {
 namespace {
 
@@ -28,16 +30,28 @@ FrameRing::FrameRing(ByteSpan memory, std::uint32_t frame_bytes_max)
   ESC_ASSERT(is_aligned(reinterpret_cast<std::uintptr_t>(memory.data()), kBlockBytes));
 }
 
+// A new frame skips a smaller remainder at the end of the buffer, because small frames cause more flushes.
+std::uint64_t FrameRing::useful_frame_bytes(std::uint64_t bytes_needed) const {
+  return std::max(bytes_needed, std::min<std::uint64_t>(frame_bytes_max_, memory_.size() / 32));
+}
+
+std::byte* FrameRing::next_payload(std::uint32_t payload_bytes) {
+  ESC_ASSERT(!open_);
+  const std::uint64_t needed = logfmt::frame_bytes(payload_bytes);
+  const std::uint64_t offset = back_ % memory_.size();
+  if (needed > frame_bytes_max_ || needed > bytes_free() ||
+      memory_.size() - offset < useful_frame_bytes(needed))
+    return nullptr;
+  return memory_.data() + offset + logfmt::kFrameHeaderBytes;
+}
+
 // Opens a frame with the largest possible size. seal() releases the unused part.
 bool FrameRing::open_new(std::uint64_t bytes_needed, std::uint64_t reserve_bytes) {
   ESC_ASSERT(!open_);
   if (frame_back_ - frame_front_ == frames_.size()) return false;
   const std::uint64_t offset = back_ % memory_.size();
   const std::uint64_t until_end = memory_.size() - offset;
-  // Also skip a small remainder at the end of the buffer, because small frames cause more flushes.
-  const std::uint64_t useful =
-      std::max(bytes_needed, std::min<std::uint64_t>(frame_bytes_max_, memory_.size() / 32));
-  std::uint64_t skipped = until_end < useful ? until_end : 0;
+  std::uint64_t skipped = until_end < useful_frame_bytes(bytes_needed) ? until_end : 0;
   const bool must_skip = until_end < bytes_needed;
   if (!must_skip && bytes_free() < skipped + bytes_needed + reserve_bytes) skipped = 0;
   if (bytes_free() < skipped + bytes_needed + reserve_bytes) return false;
@@ -266,6 +280,7 @@ void FrameRing::truncate(Index from) {
       holder.payload_bytes = static_cast<std::uint32_t>(record.body - holder.frame) -
                              logfmt::kEntryHeaderBytes - logfmt::kFrameHeaderBytes;
       holder.last_index = record.index.prev();
+      holder.payload_crc.reset();
     }
   }
 }
@@ -286,6 +301,12 @@ FrameRing::Slice FrameRing::slice(Index first, Index last, std::uint64_t bytes_m
   while (end > serial + 1 && static_cast<std::uint64_t>(stop - start) > bytes_max)
     stop = end_of(entry(--end - 1));
   return {start, static_cast<std::uint32_t>(stop - start), static_cast<std::uint32_t>(end - serial), number};
+}
+
+std::uint32_t FrameRing::crc_of(const Slice& part) const {
+  const Frame& holder = frame(part.frame);
+  if (holder.payload_crc && part.bytes == holder.payload_bytes) return *holder.payload_crc;
+  return entries_crc({part.data, part.bytes});
 }
 
 }  // namespace esc::replica

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <string>
 
+#include "entries_crc.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::replica {
@@ -32,6 +33,12 @@ bool frees_room(ByteView payload) {
     }
   }
   return true;
+}
+
+// Computes the CRC of a sealed frame once, for the WAL and all peers.
+void set_payload_crc(Frame& frame) {
+  if (!frame.payload_crc)
+    frame.payload_crc = entries_crc({frame.frame + logfmt::kFrameHeaderBytes, frame.payload_bytes});
 }
 
 }  // namespace
@@ -139,6 +146,7 @@ bool ReplicatedLog::seal() {
   ESC_ASSERT(ring_.entry(frame.first_serial).index == frame.first_index);
   ESC_ASSERT(effects_.mark.has_value());
   frame.mark = *effects_.mark;
+  set_payload_crc(frame);
   handle_effects();
   return true;
 }
@@ -180,6 +188,7 @@ std::uint32_t ReplicatedLog::submit(Nanos now) {
     if (frame->state == FrameState::durable) continue;
     frame->done = &ReplicatedLog::on_frame_written;
     frame->context = this;
+    set_payload_crc(*frame);
     wal_->write(*frame);
     if (context_.is_injected(InjectedBug::frame_durable_when_submitted)) {
       core_->persisted(frame->mark, effects_);
@@ -288,6 +297,17 @@ bool ReplicatedLog::room_for(ByteView entries, std::uint32_t count, Term term) {
   const bool own_frame = ring_.has_open() && ring_.open_frame().term != term;
   const bool fits = frees_room(entries) ? ring_.can_take(entries.size(), count, own_frame) : spacious();
   return fits || has_room_beside(entries.size(), count);
+}
+
+// The payload needs a new frame, because the open one may be written before the last byte arrives. A small
+// payload joins the open frame instead, since a copy costs less than another WAL write.
+std::byte* ReplicatedLog::memory_for(std::uint32_t payload_bytes) {
+  const std::uint64_t frame = ring_.frame_bytes_max();
+  if (ring_.has_open() && payload_bytes < frame / 4) return nullptr;
+  ESC_ASSERT(!core_->is_leader());
+  ring_.seal();
+  reclaim(payload_bytes + 2 * frame);
+  return ring_.next_payload(payload_bytes);
 }
 
 raft::Window ReplicatedLog::window() {

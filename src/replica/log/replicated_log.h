@@ -99,6 +99,9 @@ class ReplicatedLog {
 
   // Returns true if a message's entries, all of `term`, fit in the ring. Reclaims frames if necessary.
   [[nodiscard]] bool room_for(ByteView entries, std::uint32_t count, Term term);
+  // Returns free ring memory in which a follower can assemble the entries of a message, or null. receive()
+  // then does not copy them. The memory is valid until any other entry is appended.
+  [[nodiscard]] std::byte* memory_for(std::uint32_t payload_bytes);
   // Returns the receive window of a follower. It assumes that the disk has space for the committed entries.
   [[nodiscard]] raft::Window window();
   // Returns true if the ring has room for the no-op that a new leader must append immediately.

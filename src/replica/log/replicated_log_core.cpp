@@ -191,7 +191,12 @@ void ReplicatedLog::copy_entry(const logfmt::EntryView& entry, Term term, const 
   ESC_ASSERT_MSG(allocation.entry != nullptr, "space for the entry was not reserved");
   if (opens) note_opened();
   std::memcpy(allocation.entry, &entry.header, sizeof entry.header);
-  std::copy(entry.body.begin(), entry.body.end(), allocation.entry + logfmt::kEntryHeaderBytes);
+  // An entry in the memory from memory_for() is in place, or moves down if duplicates preceded it.
+  const ByteSpan body(allocation.entry + logfmt::kEntryHeaderBytes, entry.header.size);
+  const bool cut =
+      context_.is_injected(InjectedBug::received_batch_cut) && entry.header.kind == logfmt::EntryKind::batch;
+  if (body.data() != entry.body.data())
+    std::memmove(body.data(), entry.body.data(), body.size() - (cut ? 2 : 0));
   logfmt::zero_entry_padding(allocation.entry, entry.header.size);
   const Index index(entry.header.index);
   ring_.set_index(allocation.serial, index);
@@ -200,7 +205,7 @@ void ReplicatedLog::copy_entry(const logfmt::EntryView& entry, Term term, const 
   record.body_bytes = entry.header.size;
   record.kind = entry.header.kind;
   if ((entry.header.flags & logfmt::kEntryHasIds) != 0) {
-    if (const auto batch = wire::BatchView::parse(entry.body)) {
+    if (const auto batch = wire::BatchView::parse(body)) {
       record.body_bytes = static_cast<std::uint32_t>(batch->size());
       record.ids_bytes = entry.header.size - record.body_bytes;
     }

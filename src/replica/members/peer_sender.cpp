@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "../log/entries_crc.h"
 #include "../snapshot/snapshot_messages.h"
 #include "esc/base/assert.h"
 
@@ -116,6 +117,7 @@ bool PeerSender::add_append(const FrameRing& ring, wal::Log& wal) {
   const std::size_t first_piece = pieces_.size();
   std::uint32_t count = 0;
   std::uint64_t bytes = 0;
+  std::optional<std::uint32_t> crc;
   bool more = true;
   const auto send_long = [&](ByteView entries, std::uint64_t frame) {
     long_ = {.message = take_entries(count, entries.size()), .entries = entries, .frame = frame};
@@ -131,6 +133,7 @@ bool PeerSender::add_append(const FrameRing& ring, wal::Log& wal) {
       if (bytes + slice.bytes > message_bytes_max_) break;
       pieces_.push_back({const_cast<std::byte*>(slice.data), slice.bytes});
       pinned_frame_ = std::min(pinned_frame_, slice.frame);
+      crc = combine_crcs(crc.value_or(0), ring.crc_of(slice), slice.bytes);
       count += slice.entries;
       bytes += slice.bytes;
     }
@@ -155,6 +158,7 @@ bool PeerSender::add_append(const FrameRing& ring, wal::Log& wal) {
   }
   bytes_ += bytes;
   add(take_entries(count, bytes), first_piece);
+  outgoing_.back().payload_crc = crc;
   return more;
 }
 

@@ -87,6 +87,14 @@ bool Peers::ending() const {
   return parts_.context.failed || parts_.context.shutting_down;
 }
 
+// Only the leader's link gets ring memory. Leadership::change() and take() end its use before other appends.
+std::byte* Peers::payload_memory(const raft::Message& message, std::uint32_t bytes) {
+  const raft::Core& core = parts_.log.core();
+  if (ending() || message.from != core.leader() || message.term != core.term()) return nullptr;
+  vacate_ring();
+  return parts_.log.memory_for(bytes);
+}
+
 void Peers::on_message(const raft::Message& message, ByteView payload) {
   if (ending() || !parts_.membership->admits(message)) return;
   const auto* append = std::get_if<raft::AppendEntries>(&message.payload);
@@ -104,6 +112,7 @@ void Peers::take(const raft::Message& message, ByteView payload) {
   const RaftGroupOptions& options = parts_.context.options;
   const auto* append = std::get_if<raft::AppendEntries>(&message.payload);
   if (append != nullptr) {
+    vacate_ring();
     if (!announces(*append, payload, options.level_max)) {
       if (const std::string why = unreadable(payload, options.id, options.level_max); !why.empty())
         return parts_.context.fail(why);

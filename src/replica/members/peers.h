@@ -49,6 +49,8 @@ class Peers final : private peer::LinkHandler {
   // Returns the last time at which a leader was known. The initial value is the startup time.
   [[nodiscard]] Nanos leader_heard_at() const { return leader_heard_at_; }
   [[nodiscard]] Nanos next_deadline() const { return links_->next_deadline(); }
+  // Moves a partly received message out of the ring's free memory, so that other entries can be appended.
+  void vacate_ring() { links_->return_payload_memory(); }
   void shutdown() { links_->shutdown(); }
   [[nodiscard]] bool stopped() const { return links_->stopped(); }
 
@@ -72,6 +74,7 @@ class Peers final : private peer::LinkHandler {
   void on_link_up(NodeId peer) override;
   void on_link_down(NodeId peer, Errc reason) override;
   void on_message(const raft::Message& message, ByteView payload) override;
+  [[nodiscard]] std::byte* payload_memory(const raft::Message& message, std::uint32_t bytes) override;
   void on_service(NodeId from, peer::Service service, ByteView payload) override;
   void on_sent(NodeId peer) override;
   bool on_sent_may_wait(NodeId peer) override;
