@@ -177,11 +177,6 @@ void Network::send(const EndPtr& end, std::span<const struct iovec> pieces) {
     const auto* from = static_cast<const std::byte*>(piece.iov_base);
     end->unsent.insert(end->unsent.end(), from, from + piece.iov_len);
   }
-  if (const auto flip = flips_.find({end->host, end->peer_host});
-      flip != flips_.end() && flip->second < end->unsent.size()) {
-    end->unsent[flip->second] ^= std::byte{1};
-    flips_.erase(flip);
-  }
   if (end->connected) push(end);
 }
 
@@ -196,7 +191,13 @@ void Network::push(const EndPtr& end) {
     const auto from = end->unsent.begin() + static_cast<std::ptrdiff_t>(end->unsent_head);
     if (end->outstanding == 0) end->last_progress = clock_.now();
     end->outstanding += step;
-    put_on_wire(*end, {0, {from, from + static_cast<std::ptrdiff_t>(step)}, false});
+    Segment segment{0, {from, from + static_cast<std::ptrdiff_t>(step)}, false};
+    const auto flip = flips_.find({end->host, end->peer_host});
+    if (flip != flips_.end() && flip->second >= end->unsent_head && flip->second < end->unsent_head + step) {
+      segment.bytes[flip->second - end->unsent_head] ^= std::byte{1};
+      flips_.erase(flip);
+    }
+    put_on_wire(*end, std::move(segment));
     schedule_pump(end, end->wire.front().at);
     watch_timeout(end);
     end->unsent_head += step;

@@ -121,6 +121,20 @@ TEST(Codec, fields_keep_their_values) {
   EXPECT_EQ(std::get<Service>(service->message), (Service{.kind = 0x0102, .tag = 0x1112131415161718}));
 }
 
+TEST(Codec, replies_carry_a_window) {
+  const auto check = [](auto reply, std::size_t at) {
+    reply.window = raft::Window{.bytes = 0x1112, .entries = 0x2122, .freeing = true};
+    const std::vector<std::byte> bytes = encoded({.name = {}, .message = message(reply)});
+    EXPECT_EQ(hex(bytes).substr(2 * at, 28), "0101222100001211000000000000");
+    const auto decoded = decode(view(bytes), kLimit);
+    ASSERT_TRUE(decoded);
+    EXPECT_EQ(std::get<decltype(reply)>(std::get<raft::Message>(decoded->message).payload).window,
+              reply.window);
+  };
+  check(raft::AppendReply{}, 89);
+  check(raft::HeartbeatReply{}, 64);
+}
+
 TEST(Codec, the_largest_configuration_fits) {
   raft::AppendEntries append = entries();
   append.count = 1;

@@ -458,6 +458,28 @@ TEST_F(Distrust, a_link_that_talks_nonsense_is_closed_with_the_reason) {
       "the payload exceeds the size limit");
 }
 
+TEST_F(Distrust, a_payload_is_assembled_in_the_handlers_memory_until_that_is_returned) {
+  RawDialler dialler(world, high);
+  ASSERT_TRUE(dialler.connect());
+  std::vector<std::byte>& lent = high.handler.lent;
+  for (const bool returned : {false, true}) {
+    lent.assign(6, std::byte{'-'});
+    high.handler.received.clear();
+    ASSERT_TRUE(dialler.write(encoded({.name = {}, .message = message(entries())},
+                                      {.bytes = 6, .crc = crc32c(as_bytes("abcdef"))}, dialler.route())));
+    ASSERT_TRUE(dialler.write(as_bytes("abc")));
+    ASSERT_TRUE(world.run_until([&] { return as_text(lent) == "abc---"; }));
+    if (returned) {
+      high.links->return_payload_memory();
+      std::ranges::fill(lent, std::byte{'x'});
+    }
+    ASSERT_TRUE(dialler.write(as_bytes("def")));
+    ASSERT_TRUE(world.run_until([&] { return !high.handler.received.empty(); }));
+    EXPECT_EQ(high.handler.received[0].payload, "abcdef");
+    EXPECT_EQ(as_text(lent), returned ? "xxxxxx" : "abcdef");
+  }
+}
+
 TEST_F(Distrust, a_reset_takes_the_link_down_at_once) {
   RawDialler dialler(world, high);
   ASSERT_TRUE(dialler.connect());

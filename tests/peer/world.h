@@ -41,6 +41,9 @@ struct Recorder : LinkHandler {
     received.push_back({node, service, std::string(as_text(payload))});
     if (then) then(received.back());
   }
+  std::byte* payload_memory(const raft::Message&, std::uint32_t bytes) override {
+    return bytes <= lent.size() ? lent.data() : nullptr;
+  }
   void on_sent(NodeId) override { ++sent; }
   void on_link_doubted(NodeId) override { ++doubts; }
   bool on_other_group_count(std::uint16_t groups) override {
@@ -54,6 +57,7 @@ struct Recorder : LinkHandler {
 
   std::vector<std::string> events;
   std::vector<Received> received;
+  std::vector<std::byte> lent;
   std::function<void(const Received&)> then;
   std::size_t sent = 0;
   std::size_t doubts = 0;

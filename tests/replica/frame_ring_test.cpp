@@ -38,6 +38,42 @@ void settle(FrameRing& ring) {
   }
 }
 
+TEST(FrameRing, next_payload_predicts_the_addresses_of_the_entries) {
+  AlignedMemory memory(4 * std::size_t{kFrameBytes});
+  FrameRing ring(memory.span(), kFrameBytes);
+  Prng prng(3);
+  int predicted = 0;
+  for (int round = 0; round < 200; ++round) {
+    const auto body = static_cast<std::uint32_t>(prng.below(kFrameBytes / 3));
+    const std::uint64_t size = logfmt::entry_bytes(body);
+    std::byte* const expected = ring.next_payload(static_cast<std::uint32_t>(2 * size));
+    std::byte* const first = ring.allocate(body, 0).entry;
+    if (expected != nullptr) {
+      ++predicted;
+      ASSERT_EQ(first, expected);
+      ASSERT_EQ(ring.allocate(body, 0).entry, expected + size);
+    }
+    EXPECT_EQ(ring.available().bytes, memory.size - logfmt::frame_bytes(ring.open_frame().payload_bytes));
+    settle(ring);
+    while (ring.bytes_free() < kFrameBytes) ASSERT_TRUE(ring.reclaim_one(UINT64_MAX, [](EntryRecord&) {}));
+  }
+  EXPECT_GT(predicted, 150);
+}
+
+TEST(FrameRing, a_frame_that_is_shortened_forgets_its_crc) {
+  AlignedMemory memory(1 << 20);
+  FrameRing ring(memory.span(), kFrameBytes);
+  for (const Index index : {Index(1), Index(2)}) {
+    const auto allocation = ring.allocate(8, 0);
+    ring.set_index(allocation.serial, index);
+    ring.entry(allocation.serial).body = allocation.entry + logfmt::kEntryHeaderBytes;
+  }
+  ring.seal();
+  ring.next_queued()->payload_crc = 5;
+  ring.truncate(Index(2));
+  EXPECT_FALSE(ring.next_queued()->payload_crc);
+}
+
 TEST(FrameRing, entries_of_one_frame_lie_behind_each_other) {
   AlignedMemory memory(1 << 20);
   FrameRing ring(memory.span(), kFrameBytes);

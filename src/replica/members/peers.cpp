@@ -220,9 +220,10 @@ void Peers::send(const raft::Message& message) {
 }
 
 // A follower with a full disk cannot promise memory, because it may first need an entry that deletes data.
+// During a snapshot fetch, the follower applies no entries and therefore frees none.
 raft::Window Peers::window() {
   raft::Window current = parts_.log.window();
-  current.freeing = current.freeing && !parts_.disk_full();
+  current.freeing = current.freeing && !parts_.disk_full() && !parts_.snapshots.holds_state();
   return current;
 }
 
