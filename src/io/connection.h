@@ -41,11 +41,12 @@ struct Connection : ListNode<Connection> {
   bool receive_in_kernel = false;
   bool receives_short = false;  // the receive is single-shot and uses a small reserve buffer
   bool send_in_kernel = false;
-  bool sending = false;              // a send() is not complete
-  bool may_be_quiet = false;         // the send is likely to fit in the socket buffer at once
-  bool quiet = false;                // the submitted send is non-blocking; see make_sends_quiet()
-  bool backlogged = false;           // the last send was large or did not fit in the socket buffer
-  bool zero_copy = false;            // zero copy is allowed and has not been turned off
+  bool sending = false;       // a send() is not complete
+  bool may_be_quiet = false;  // the send is likely to fit in the socket buffer at once
+  bool quiet = false;         // the submitted send is non-blocking; see make_sends_quiet()
+  bool sent_large = false;    // the last send may have filled the socket buffer
+  bool slow_reader = false;   // a quiet send did not fit in the socket buffer, so no later send is quiet
+  bool zero_copy = false;     // zero copy is allowed and has not been turned off
   bool zero_copy_in_kernel = false;  // the submitted send uses zero copy
   std::uint32_t notifications = 0;   // zero-copy sends whose memory the kernel may still read
   Errc close_reason = Errc::closed;

@@ -43,7 +43,8 @@ Connection* ConnectionTable::take(ConnectionHandler& handler, int fd) {
   connection.detaching = false;
   connection.paused = false;
   connection.zero_copy = false;
-  connection.backlogged = false;
+  connection.sent_large = false;
+  connection.slow_reader = false;
   connection.close_reason = Errc::closed;
   ++open_;
   return &connection;

@@ -59,8 +59,8 @@ void NetEngine::send(ConnectionId id, std::span<const iovec> pieces) {
   ESC_ASSERT_MSG(!connection->detaching, "a send on a connection that is being detached");
   connection->sending = true;
   const bool large = pieces.size() > GatherBlock::kPieces || total_bytes(pieces) > kQuietBytesMax;
-  connection->may_be_quiet = !large && !connection->backlogged;
-  connection->backlogged = large;
+  connection->may_be_quiet = !large && !connection->sent_large && !connection->slow_reader;
+  connection->sent_large = large;
   load_pieces(*connection, pieces);
   if (connection->connected) prepare_send(*connection);  // otherwise complete_connect() sends
 }
@@ -190,7 +190,8 @@ void NetEngine::complete_send(const Completion& completion) {
   ESC_ASSERT(connection.send_in_kernel);
   connection.send_in_kernel = false;
   connection.may_be_quiet = false;  // a remainder must wait for room in the socket buffer
-  const bool buffer_full = std::exchange(connection.quiet, false) && completion.result == -EAGAIN;
+  const bool quiet = std::exchange(connection.quiet, false);
+  const bool buffer_full = quiet && completion.result == -EAGAIN;
   const bool zero_copy = std::exchange(connection.zero_copy_in_kernel, false);
   if ((completion.flags & IORING_CQE_F_MORE) != 0) ++connection.notifications;
   if (completion.result > 0) stats_.sent_bytes += static_cast<std::uint64_t>(completion.result);
@@ -205,7 +206,7 @@ void NetEngine::complete_send(const Completion& completion) {
   }
   if (!buffer_full) consume_sent(connection, static_cast<std::uint64_t>(completion.result));
   if (connection.pieces_left > 0) {
-    connection.backlogged = true;
+    if (quiet) connection.slow_reader = true;
     return prepare_send(connection);
   }
   if (connection.notifications == 0) finish_send(connection);

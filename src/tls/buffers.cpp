@@ -33,7 +33,9 @@ void Buffers::release(io::ReceiveLoan loan) {
 }
 
 void Buffers::reserve(std::vector<std::byte>& output, std::size_t bytes) {
-  if (bytes > kSmallBufferBytes && output.empty() && !spare_ciphertext_.empty()) {
+  // A slow client holds the buffer for long, so the buffer must not be much larger than the message.
+  if (bytes > kSmallBufferBytes && output.empty() && !spare_ciphertext_.empty() &&
+      spare_ciphertext_.back().capacity() <= 4 * bytes) {
     output = std::move(spare_ciphertext_.back());
     spare_ciphertext_.pop_back();
   }

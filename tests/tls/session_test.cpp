@@ -104,6 +104,8 @@ TEST(TlsBuffers, large_buffers_are_reused_after_their_release_and_never_for_smal
   buffers.recycle(output);
   buffers.reserve(output, 100);
   EXPECT_EQ(output.capacity(), 100u);
+  buffers.reserve(output, 20'000);
+  EXPECT_EQ(output.capacity(), 20'000u);
   std::vector<std::byte> unsent(5);
   buffers.reserve(unsent, 50'000);
   EXPECT_EQ(unsent.size(), 5u);

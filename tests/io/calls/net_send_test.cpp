@@ -61,19 +61,23 @@ TEST_F(NetSendCalls, one_call_submits_and_waits_and_a_quiet_send_does_not_end_th
   }
 }
 
-TEST_F(NetSendCalls, the_remainder_of_a_quiet_send_and_the_next_send_wait_for_room) {
-  stop_clock();
-  bystander->events.sent_may_wait = true;
+TEST_F(NetSendCalls, the_remainder_of_a_quiet_send_and_all_later_sends_wait_for_room) {
   for (const int remainder : {10, 6}) {
+    const auto client = accepted();
+    adopt(*client);
+    client->events.sent_may_wait = true;
+    stop_clock();
     if (remainder == 10) seam.fail("SEND", EAGAIN);
     if (remainder == 6) seam.shorten("SEND", 4);
-    for (int i = 0; i < 2; ++i) {
-      send(*bystander, digits);
-      expect_delivery(*bystander, digits);
+    for (int i = 0; i < 3; ++i) {
+      send(*client, digits);
+      expect_delivery(*client, digits);
     }
     EXPECT_EQ(seam.take(), calls({{"SEND", "socket", 10, kQuietFlags},
                                   {"SEND", "socket", remainder, kFlags},
+                                  {"SEND", "socket", 10, kFlags},
                                   {"SEND", "socket", 10, kFlags}}));
+    close(client->events);
   }
 }
 
