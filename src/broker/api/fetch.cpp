@@ -406,11 +406,11 @@ void begin_read(Broker& broker, Request& request) {
 
 // Allocates the record buffers. Returns false if no memory is available now.
 bool give_buffers(Broker& broker, Request& request, FetchState& state) {
-  const auto has_reads = [](const FetchCall& call) { return !call.reads.empty(); };
-  const auto cores = static_cast<std::uint32_t>(std::ranges::count_if(state.parts, has_reads));
+  const auto has_bytes = [](const FetchCall& call) { return call.bytes_ready > 0; };
+  const auto cores = static_cast<std::uint32_t>(std::ranges::count_if(state.parts, has_bytes));
   for (FetchCall& call : state.parts) {
     call.buffer = {};
-    if (!has_reads(call)) continue;  // offsets and errors only
+    if (call.reads.empty()) continue;  // offsets and errors only
     const std::uint64_t limit = std::min<std::uint64_t>(
         state.bytes_max / std::max(cores, 1U), record_buffer_limit(broker.request_manager().response_pool()));
     const auto bytes = std::max<std::uint64_t>({std::min(call.bytes_ready, limit), call.bytes_needed, 1});
