@@ -491,8 +491,9 @@ void add_log_keys(std::vector<ConfigKey>& keys) {
       ESC_KEY(tuning.wal.idle_watermark_delay_ms), kMillisecond, 5, 200,
       "Idle time after which a Raft group spends an extra flush to mark its last WAL write as complete. A "
       "value above the time between records saves that flush. If the node crashes within this time and the "
-      "write is also corrupted, the node discards it without reporting corruption, and only the other "
-      "replicas have its records. Votes, and Raft groups with fewer than three voters, always use 5ms."));
+      "write is also corrupted, the node discards it without reporting corruption. If another replica "
+      "also lacks the write, acknowledged records can be lost. Votes, and Raft groups with fewer than three "
+      "voters, always use 5ms."));
   keys.push_back(duration(ESC_KEY(tuning.checkpoint.interval_ms), kMillisecond, 100, 3'600'000,
                           "Maximum time between checkpoints of a Raft group whose state has changed."));
   keys.push_back(number(ESC_KEY(tuning.checkpoint.bytes), KeyKind::size, 1 * kMi, 1 * kTi,
@@ -604,7 +605,7 @@ void add_limit_keys(std::vector<ConfigKey>& keys) {
                          "Time after which the node closes an idle client connection. A connection that "
                          "waits for a response is not idle.")));
   keys.push_back(number(ESC_KEY(tuning.limits.fetch_session_bytes), KeyKind::size, 0, 1 * kTi,
-                        "Memory per data core for incremental fetch sessions, at 116 bytes per partition. "
+                        "Memory per data core for incremental fetch sessions, about 120 bytes per partition. "
                         "Consumers whose sessions do not fit send full fetch requests."));
   keys.push_back(number(ESC_KEY(tuning.limits.topics_max), KeyKind::count, 1, 1'000'000,
                         "Maximum number of topics in the cluster."));

@@ -474,7 +474,7 @@ TEST_F(FetchSessionAcls, a_revocation_is_reported_for_an_idle_partition) {
 
 TEST(FetchSessionRoom, who_finds_none_fetches_without_a_session_until_others_are_silent_for_long) {
   BrokerOptions options;
-  options.fetch_session_bytes = 4 * 1300;  // four sessions of eight partitions: 8 * 116 bytes and a name
+  options.fetch_session_bytes = 4 * 1300;  // four sessions of eight partitions and a name
   World world(1, options);
   ASSERT_NO_FATAL_FAILURE(world.lead_with_topic("orders", 8));
   SessionRequest ask{.epoch = 0};
