@@ -17,6 +17,8 @@ namespace {
 
 constexpr std::uint32_t kMeshBudget = 256;  // messages per loop iteration
 constexpr Nanos kDrainTimeout = 5 * kSecond;
+// A follower needs room for the largest message besides its reserve, wherever the ring's buffer ends.
+constexpr std::uint64_t kRingFramesMin = 4;
 constexpr Nanos kSleepMax = 50 * kMillisecond;
 constexpr ListenerId kClientListener{0};
 constexpr Nanos kWithoutLeaders = kSecond;  // longer than elections take
@@ -267,9 +269,9 @@ Status Shard::open_groups() {
     owned.emplace_back(id);
   if (owned.empty()) return {};
   // The Raft groups share the arena, but each needs space for its WAL frames in flight plus one.
-  const std::uint64_t bytes =
-      std::max(options_.frame_arena_bytes / owned.size() / kBlockBytes * kBlockBytes,
-               (std::uint64_t{options_.group.wal.depth} + 1) * options_.group.frame_bytes_max);
+  const std::uint64_t bytes = std::max(
+      options_.frame_arena_bytes / owned.size() / kBlockBytes * kBlockBytes,
+      std::max(std::uint64_t{options_.group.wal.depth} + 1, kRingFramesMin) * options_.group.frame_bytes_max);
   void* memory =
       ::mmap(nullptr, bytes * owned.size(), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) {
@@ -525,9 +527,10 @@ void Shard::report_whether_serving(Nanos now) {
 void Shard::watch_disk(Nanos now) {
   if (now < next_disk_watch_) return;
   next_disk_watch_ = now + ReadLimit::kSampleInterval;
+  const Nanos waits = loop_.oldest_log_write();
+  if (waits > ReadLimit::kSampleInterval) control_.wal_slow_at.store(now, std::memory_order_relaxed);
   if (resources_ != nullptr)
     resources_->scale_read_limit(read_limit_.sample(now, loop_.wal_writes(), control_.wal_slow_at));
-  const Nanos waits = loop_.oldest_log_write();
   const Nanos stall = options_.group.timeouts.disk_stall;
   if (waits < stall && disk_hangs_since_ != 0) {
     log_.info("disk_answers", {{"directory", options_.wal_directory},
