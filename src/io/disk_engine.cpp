@@ -284,7 +284,7 @@ void DiskEngine::advance(DiskOp& op, std::int32_t result) {
   const bool complete = op.progress == size;
   if (!complete && !reading && result == 0) return finish(op, EIO);  // no progress and no error code
   // A direct read ends unaligned only at the end of the file, and cannot be continued from there.
-  const bool at_end = reading && (result == 0 || (!is_aligned(op.progress, kSectorBytes) && op.file.direct));
+  const bool at_end = reading && (result == 0 || (!is_aligned(op.progress, kBlockBytes) && op.file.direct));
   if (complete || at_end) {
     if (!reading) ++stats_.disk_writes;
     return finish(op, 0);

@@ -188,11 +188,11 @@ TEST_F(DiskEngineCalls, a_short_read_continues_until_the_end_of_the_file) {
   expect_reported({.kind = Kind::read, .file = file, .buffer = span_of(into)}, "READ", kReadErrors);
 }
 
-TEST_F(DiskEngineCalls, a_direct_read_continues_only_from_a_sector_boundary) {
-  put_file(path, std::string(5000, 'x'));
+TEST_F(DiskEngineCalls, a_direct_read_continues_only_from_a_block_boundary) {
+  put_file(path, std::string(5120, 'x'));
   const FileHandle direct = open(path, {.direct = true});
   seam.shorten("READ", kBlockBytes);
-  EXPECT_EQ(run({.kind = Kind::read, .file = direct, .buffer = blocks.span()}).transferred, 5000u);
+  EXPECT_EQ(run({.kind = Kind::read, .file = direct, .buffer = blocks.span()}).transferred, 5120u);
   EXPECT_EQ(seam.take(), calls({{"READ", path, 8192, 0, 0}, {"READ", path, 4096, 4096, 0}}));
 }
 
