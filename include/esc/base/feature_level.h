@@ -54,6 +54,7 @@ inline constexpr std::array kFeatureLevelChanges = {
     FeatureLevelChange{FeatureLevel(4),
                        "the host of an ACL can be a CIDR range, and every ACL that Kafka accepts is stored"},
     FeatureLevelChange{FeatureLevel(4), "logging out of the console ends the session on all nodes"},
+    FeatureLevelChange{FeatureLevel(4), "a leader sends only as much as each follower has memory for"},
 };
 
 }  // namespace esc

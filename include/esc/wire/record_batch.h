@@ -157,7 +157,7 @@ struct ProduceBatchLimits {
   // The size limit for one record in a compressed batch (max.decompressed.message.bytes).
   std::size_t decompressed_record_bytes_max = std::numeric_limits<std::size_t>::max();
   bool transactions_supported = false;
-  bool verify_crc = true;  // false if the caller computes the CRC while it copies the batch
+  bool verify_crc = true;  // false only in tests, because frame CRCs are derived from batch CRCs
   // If true, validation runs check_records() on an uncompressed batch. The caller must always check the
   // records of a compressed batch itself.
   bool verify_records = true;
