@@ -494,10 +494,18 @@ void add_log_keys(std::vector<ConfigKey>& keys) {
       "write is also corrupted, the node discards it without reporting corruption. If another replica "
       "also lacks the write, acknowledged records can be lost. Votes, and Raft groups with fewer than three "
       "voters, always use 5ms."));
-  keys.push_back(duration(ESC_KEY(tuning.checkpoint.interval_ms), kMillisecond, 100, 3'600'000,
-                          "Maximum time between checkpoints of a Raft group whose state has changed."));
-  keys.push_back(number(ESC_KEY(tuning.checkpoint.bytes), KeyKind::size, 1 * kMi, 1 * kTi,
-                        "Amount of data that a Raft group applies before it starts the next checkpoint."));
+  keys.push_back(duration(
+      ESC_KEY(tuning.checkpoint.interval_ms), kMillisecond, 100, 3'600'000,
+      "Time between checkpoints of a Raft group whose state has changed. While hundreds of its partitions "
+      "receive records, the Raft group extends this time up to tenfold, but not beyond 30 seconds."));
+  keys.push_back(
+      number(ESC_KEY(tuning.checkpoint.bytes), KeyKind::size, 1 * kMi, 1 * kTi,
+             "Amount of data that a Raft group applies before it starts the next checkpoint. While hundreds "
+             "of its partitions receive records, the amount can grow to half of tuning.wal.bytes_max."));
+  keys.push_back(number(
+      ESC_KEY(tuning.segments.direct_bytes_max), KeyKind::size, 16 * kKi, 16 * kMi,
+      "Largest write to a partition's segment file that uses O_DIRECT. A large value saves CPU time on a "
+      "fast disk, but lowers throughput on a slow disk. Buffers take up to twice this size per data core."));
   keys.push_back(number(ESC_KEY(tuning.compaction.bytes_per_second), KeyKind::size, 64 * kKi, 1 * kTi,
                         "Compaction rate limit per Raft group, which protects client latency. It counts "
                         "bytes read, written and decompressed."));

@@ -121,6 +121,7 @@ replica::RaftGroupOptions group_options(const Config& config, const NodeIdentity
   group.batch_delay = Nanos{tuning.batch.delay_us} * kMicrosecond;
   group.checkpoint_interval = Nanos{tuning.checkpoint.interval_ms} * kMillisecond;
   group.checkpoint_bytes = tuning.checkpoint.bytes;
+  group.store.direct_bytes_max = tuning.segments.direct_bytes_max;
   group.compaction_bytes_per_second = tuning.compaction.bytes_per_second;
   group.compaction_memory_bytes = tuning.compaction.memory_bytes;
   group.retention_interval = Nanos{tuning.retention_check_interval_ms} * kMillisecond;

@@ -282,7 +282,10 @@ Status Shard::open_groups() {
   arena_ = {static_cast<std::byte*>(memory), bytes * owned.size()};
   ::madvise(memory, arena_.size(), MADV_HUGEPAGE);
   loop_.register_memory(arena_);
-  resources_ = store::Resources::create(loop_, &files_);
+  store::ResourceLimits limits;
+  // The page cache does not absorb O_DIRECT appends, so they must overlap to keep the device busy.
+  limits.append_bytes_max = std::max(limits.append_bytes_max, options_.group.store.direct_bytes_max);
+  resources_ = store::Resources::create(loop_, &files_, limits);
   for (std::size_t i = 0; i < owned.size(); ++i) {
     replica::RaftGroupOptions group = options_.group;
     group.id = owned[i];

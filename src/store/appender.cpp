@@ -13,9 +13,10 @@ namespace {
 
 // Smaller writes do not use uncached mode, because it evicts the partial last page and the next append would
 // have to read it back.
-constexpr std::uint64_t kUncachedBytesMin = DirectBlocks::kAppendBytesMax;
-// An O_DIRECT append preallocates space for this many appends of its size.
+constexpr std::uint64_t kUncachedBytesMin = 256 * kKiB;
+// An O_DIRECT append preallocates space for this many appends of its size, up to kAheadBytesMax.
 constexpr std::uint64_t kAppendsAhead = 4;
+constexpr std::uint64_t kAheadBytesMax = 4 * kMiB;
 
 }  // namespace
 
@@ -75,7 +76,9 @@ void Appender::next() {
     return;
   }
   plan();
-  file_ = goes_direct() ? &segment_->direct_file : &segment_->file;
+  if (goes_direct())
+    buffer_ = log_.files.resources.direct_blocks().take_buffer(extent_.bytes % kBlockBytes + stride_bytes_);
+  file_ = buffer_.empty() ? &segment_->file : &segment_->direct_file;
   log_.files.acquire<&Appender::opened>(*file_, op_->state.file, *this);
 }
 
@@ -97,13 +100,18 @@ void Appender::plan() {
 
 // Returns whether to use O_DIRECT. The first write, which creates the file, never does.
 bool Appender::goes_direct() const {
-  return stride_bytes_ >= log_.files.options.direct_bytes_min && stride_bytes_ < kUncachedBytesMin &&
-         segment_->tail != nullptr && segment_->tail_end == extent_.bytes &&
-         !log_.files.resources.direct_rejected();
+  return stride_bytes_ >= log_.files.options.direct_bytes_min &&
+         stride_bytes_ <= log_.files.options.direct_bytes_max && segment_->tail != nullptr &&
+         segment_->tail_end == extent_.bytes && !log_.files.resources.direct_rejected();
+}
+
+void Appender::return_buffer() {
+  if (!buffer_.empty()) log_.files.resources.direct_blocks().return_buffer(std::exchange(buffer_, {}));
 }
 
 void Appender::opened(Errc error, int os_error) {
   if (error == Errc::ok) return write();
+  return_buffer();
   if (file_->direct && os_error == EINVAL) {
     log_.files.resources.reject_direct();
     return next();
@@ -126,7 +134,8 @@ void Appender::write() {
   if (file_->direct) {
     const std::uint64_t head = extent_.bytes % kBlockBytes;
     op.offset = extent_.bytes - head;
-    op.buffer = log_.files.resources.gather(*op_, {segment.tail.get(), head}, stride_);
+    op.buffer = buffer_;
+    DirectBlocks::gather(buffer_, {segment.tail.get(), head}, {op_->pieces, stride_});
     segment.tail_unknown = true;  // the write ends with zero padding
     ++log_.files.resources.counters().direct_writes;
   } else {
@@ -145,7 +154,7 @@ void Appender::allocate() {
   op.kind = io::DiskOp::Kind::allocate;
   op.file = file_->handle;
   op.offset = extent_.bytes;
-  op.length = kAppendsAhead * stride_bytes_;
+  op.length = std::max(stride_bytes_, std::min(kAppendsAhead * stride_bytes_, kAheadBytesMax));
   log_.files.submit<&Appender::allocated>(op, *this);
 }
 
@@ -158,6 +167,7 @@ void Appender::allocated() {
 }
 
 void Appender::written() {
+  return_buffer();
   const io::DiskOp& op = op_->state.disk;
   if (op.error != Errc::ok) {
     log_.files.describe(*segment_, extent_.bytes,
@@ -167,10 +177,13 @@ void Appender::written() {
     finish(op.error == Errc::no_space ? Errc::no_space : Errc::io_error);
     return;
   }
-  segment_->dirty = true;
+  // An O_DIRECT write also needs a sync, for the device's cache and the file's metadata.
+  if (!file_->direct || log_.files.options.injected_bug != InjectedBug::direct_write_not_synced)
+    segment_->dirty = true;
   log_.files.resources.files().keep(*file_, true);
   log_.files.resources.files().release(*file_);
   extent_.bytes += stride_bytes_;
+  if (file_->direct) segment_->write_back_bytes = extent_.bytes;  // the write left no dirty pages
   cursor_ += stride_;
   remember_tail();
   next();

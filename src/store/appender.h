@@ -32,6 +32,7 @@ class Appender {
   void next();
   void plan();
   [[nodiscard]] bool goes_direct() const;
+  void return_buffer();
   void opened(Errc error, int os_error);
   void write();
   void allocate();
@@ -54,6 +55,7 @@ class Appender {
   Segment* segment_ = nullptr;
   Extent extent_;                                   // the segment's extent, including this append
   CachedFile* file_ = nullptr;                      // the segment's buffered or O_DIRECT file
+  ByteSpan buffer_;                                 // empty unless the current write uses O_DIRECT
   std::vector<std::unique_ptr<Segment>> prepared_;  // not yet published
   std::size_t prepared_used_ = 0;
   WriteBack write_back_;

@@ -20,28 +20,29 @@ namespace esc::store {
 
 class DirectBlocks {
  public:
-  // A buffer holds the largest append plus one block at each end.
-  static constexpr std::size_t kAppendBytesMax = 256 * kKiB;
-  static constexpr std::size_t kBufferBytes = kAppendBytesMax + 2 * kBlockBytes;
-
   struct GiveBack {
     DirectBlocks* owner = nullptr;
     void operator()(std::byte* block) const { owner->free_.push_back(block); }
   };
   using Block = std::unique_ptr<std::byte, GiveBack>;
 
-  DirectBlocks(std::uint32_t appends_max, std::uint32_t blocks_max);
+  // The pool is sized for `appends_max` concurrent appends with a total size of `append_bytes_max`.
+  DirectBlocks(std::uint32_t appends_max, std::uint64_t append_bytes_max, std::uint32_t blocks_max);
   // Returns a free block, or null if all are in use.
   [[nodiscard]] Block take();
-  // Copies `head` and `pieces` into buffer number `append` and pads the result with zeros to a block
-  // boundary.
-  [[nodiscard]] ByteSpan gather(std::uint32_t append, ByteView head, std::span<const iovec> pieces);
+  // Returns a buffer of `bytes`, rounded up to whole blocks, or an empty span if the pool has no room.
+  [[nodiscard]] ByteSpan take_buffer(std::size_t bytes);
+  void return_buffer(ByteSpan buffer);
+  // Copies `head` and `pieces` into `buffer` and fills the rest with zeros.
+  static void gather(ByteSpan buffer, ByteView head, std::span<const iovec> pieces);
 
  private:
   struct Free {
     void operator()(std::byte* memory) const;
   };
+  std::size_t buffer_bytes_;
   std::unique_ptr<std::byte, Free> buffers_;
+  std::vector<ByteSpan> taken_;  // the buffers in use, ordered by address
   std::unique_ptr<std::byte, Free> blocks_;
   std::vector<std::byte*> free_;
 };

@@ -31,7 +31,7 @@ void ReadPositions::remember(std::uint64_t segment, Offset offset, std::uint64_t
 CoreResources::CoreResources(io::Disk& disk, io::Files* files, const ResourceLimits& limits)
     : cache_(disk, files, limits, stats_),
       positions_(limits.read_positions),
-      direct_blocks_(limits.appends_max, limits.direct_blocks),
+      direct_blocks_(limits.appends_max, limits.append_bytes_max, limits.direct_blocks),
       pieces_(std::make_unique_for_overwrite<struct iovec[]>(std::size_t{limits.appends_max} *
                                                              kAppendBatchesMax)),
       free_pieces_(std::make_unique<struct iovec*[]>(limits.appends_max)),
@@ -85,11 +85,6 @@ std::uint64_t CoreResources::begin_piece(std::uint64_t wanted, std::uint64_t ali
 void CoreResources::end_piece(std::uint64_t bytes) {
   read_bytes_ -= bytes;
   while (!reads_.empty() && read_bytes_ < read_bytes_max()) resume_read(reads_.pop());
-}
-
-ByteSpan CoreResources::gather(const AppendOp& op, ByteView head, std::size_t pieces) {
-  const auto append = static_cast<std::uint32_t>((op.pieces - pieces_.get()) / kAppendBatchesMax);
-  return direct_blocks_.gather(append, head, {op.pieces, pieces});
 }
 
 std::unique_ptr<Resources> Resources::create(io::Disk& disk, io::Files* files, const ResourceLimits& limits) {

@@ -60,8 +60,6 @@ class CoreResources final : public Resources {
   void (*resume)(AppendOp& op) = nullptr;
   [[nodiscard]] bool take_pieces(AppendOp& op);
   void return_pieces(AppendOp& op);  // resumes queued appends
-  // Copies `head` and the append's batches into a block-aligned buffer for O_DIRECT.
-  [[nodiscard]] ByteSpan gather(const AppendOp& op, ByteView head, std::size_t pieces);
 
   // Reads are split into pieces and scheduled round-robin. If may_read() returns false, the read is queued
   // and `resume_read(op)` is called when it may proceed.

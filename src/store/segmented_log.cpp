@@ -10,8 +10,12 @@ namespace esc::store {
 namespace {
 
 // Enough for one log on its own.
-constexpr ResourceLimits kOwnLimits{
-    .open_files_max = 64, .appends_max = 1, .opens_max = 4, .read_positions = 64, .direct_blocks = 4};
+constexpr ResourceLimits kOwnLimits{.open_files_max = 64,
+                                    .appends_max = 1,
+                                    .append_bytes_max = 128 * kKiB,
+                                    .opens_max = 4,
+                                    .read_positions = 64,
+                                    .direct_blocks = 4};
 
 void check_options(const std::string& directory, const Options& options) {
   ESC_ASSERT(options.segment_bytes > 0);

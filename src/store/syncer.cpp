@@ -63,7 +63,7 @@ void Syncer::opened(Errc, int) {
   // Evict the pages of small buffered writes, since consumers get recent records from the tail cache. Keep
   // the last page for the next append.
   const std::uint64_t end = segment_->bytes - segment_->bytes % kBlockBytes;
-  op.uncached = !file_->direct;
+  op.uncached = !file_->direct && end > segment_->uncached_bytes;
   op.offset = segment_->uncached_bytes - std::min(segment_->uncached_bytes, kCachedPieceBytesMax);
   op.length = end - op.offset;
   segment_->uncached_bytes = end;

@@ -537,6 +537,8 @@ Checks raft_group_checks() {
       {"tuning.checkpoint.interval_ms", "7s", 7 * kSecond,
        ESC_OBSERVE(node.group().options().checkpoint_interval)},
       {"tuning.checkpoint.bytes", "7MiB", 7 * kMiB, ESC_OBSERVE(node.group().options().checkpoint_bytes)},
+      {"tuning.segments.direct_bytes_max", "3MiB", 3 * kMiB,
+       ESC_OBSERVE(node.group().options().store.direct_bytes_max)},
       {"tuning.compaction.bytes_per_second", "7MiB", 7 * kMiB,
        ESC_OBSERVE(node.group().options().compaction_bytes_per_second)},
       {"tuning.compaction.memory_bytes", "7MiB", 7 * kMiB,

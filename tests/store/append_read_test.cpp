@@ -1,6 +1,7 @@
 #include <array>
 #include <fstream>
 
+#include "../../src/store/direct_blocks.h"
 #include "fixture.h"
 
 namespace esc::store::testing {
@@ -368,6 +369,38 @@ TEST_F(DirectWriteTest,
   EXPECT_GT(direct_writes(), before);
   ASSERT_EQ(sync(), Errc::ok);
   expect_all_as_appended();
+}
+
+TEST_F(DirectWriteTest, large_appends_are_direct_up_to_the_configured_size) {
+  options_.segment_bytes = 16 * kMiB;
+  options_.direct_bytes_max = options_.write_back_bytes = kMiB;
+  log_ = PartitionLog::create(disk_, directory_, options_);
+  int write_backs = 0;
+  disk_.fault = [&](const io::DiskOp& op) {
+    if (op.kind == io::DiskOp::Kind::sync_range) ++write_backs;
+    return 0;
+  };
+  fill(5, 1, 600'000);
+  EXPECT_EQ(direct_writes(), 4u) << "the first append creates the file";
+  EXPECT_EQ(write_backs, 0);
+  fill(1, 1, 1'100'000);
+  disk_.run();
+  EXPECT_EQ(direct_writes(), 4u);
+  EXPECT_EQ(write_backs, 1);
+  disk_.fault = nullptr;
+  expect_all_as_appended();
+}
+
+TEST(DirectBlocksTest, buffers_take_the_lowest_gap_that_fits) {
+  DirectBlocks pool(4, kBlockBytes, 1);  // ten blocks
+  const ByteSpan first = pool.take_buffer(kBlockBytes + 1);
+  const ByteSpan second = pool.take_buffer(5 * kBlockBytes);
+  EXPECT_EQ(second.data(), first.data() + 2 * kBlockBytes);
+  pool.return_buffer(first);
+  EXPECT_TRUE(pool.take_buffer(4 * kBlockBytes).empty());
+  EXPECT_EQ(pool.take_buffer(3 * kBlockBytes).data(), second.data() + second.size());
+  EXPECT_EQ(pool.take_buffer(2 * kBlockBytes).data(), first.data());
+  EXPECT_TRUE(pool.take_buffer(1).empty());
 }
 
 TEST_F(DirectWriteTest, a_file_system_without_direct_writes_is_asked_once) {

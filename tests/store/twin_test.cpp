@@ -15,12 +15,14 @@ constexpr const char* kDirectory = "/data/g0/p7";
 
 class Twin {
  public:
-  explicit Twin(std::uint64_t seed)
-      : seed_(seed), prng_(seed), file_system_(prng_.fork(1)), files_(file_system_) {
+  // `scale` enlarges the segments and the occasional large batches.
+  explicit Twin(std::uint64_t seed, std::uint64_t scale = 1)
+      : seed_(seed), scale_(scale), prng_(seed), file_system_(prng_.fork(1)), files_(file_system_) {
     options_.segment_bytes = 2000 + prng_.below(30'000);
     options_.index_interval_bytes = static_cast<std::uint32_t>(200 + prng_.below(3000));
     options_.write_back_bytes = 4096;
     options_.direct_bytes_min = 4096;
+    options_.direct_bytes_max = scale * (seed % 4 == 0 ? 12 : 64) * kKiB;
     options_.direct_read_bytes_min = 12 * kKiB;
     file_system_.reject_direct(prng_.chance(1, 8));
     EXPECT_TRUE(files_.make_directories("/data/g0"));
@@ -88,6 +90,8 @@ class Twin {
     resources_ = Resources::create(*disk_, &files_,
                                    {.open_files_max = static_cast<std::uint32_t>(1 + prng_.below(6)),
                                     .appends_max = 1,
+                                    // With the small pool, large appends find no O_DIRECT buffer.
+                                    .append_bytes_max = scale_ * (seed_ % 5 == 0 ? 4 : 64) * kKiB,
                                     .read_bytes = static_cast<std::uint32_t>(prng_.between(1, 20'000)),
                                     .opens_max = 2,
                                     .read_positions = 16});
@@ -113,7 +117,7 @@ class Twin {
       for (auto& time : times)
         time = 1'000'000 + 50 * static_cast<WallMs>(wal_.size()) + prng.between(-300, 300);
       const Offset base = wal_.empty() ? Offset(0) : wal_.back().last_offset.next();
-      const std::size_t value = prng.chance(1, 30) ? prng.below(9000) : prng.below(300);
+      const std::size_t value = prng.chance(1, 30) ? prng.below(9000 * scale_) : prng.below(300);
       wal_.push_back(make_batch(base, times, value, 5, static_cast<std::int32_t>(wal_.size() / 100)));
     }
     return wal_[i];
@@ -122,7 +126,7 @@ class Twin {
   RollRules rules_of(std::size_t i) {
     Prng prng(seed_ + i / kBatchesPerRule);
     const std::int64_t ms = prng.chance(1, 2) ? prng.between(0, 2000) : -1;
-    return {.bytes = 2000 + prng.below(30'000), .ms = ms};
+    return {.bytes = 2000 + prng.below(30'000 * scale_ * scale_), .ms = ms};
   }
   std::size_t batch_at(Offset offset) {
     const auto found =
@@ -431,6 +435,7 @@ class Twin {
 
   static constexpr std::size_t kBatchesPerRule = 37;
   const std::uint64_t seed_;
+  const std::uint64_t scale_;
   Prng prng_;
   sim::FileSystem file_system_;
   sim::SimFiles files_;
@@ -463,6 +468,19 @@ TEST(TwinTest, the_log_agrees_with_a_vector_of_batches_through_everything) {
   });
   if (all) {
     EXPECT_GT(direct_writes, 100u);
+  }
+}
+
+// Power cuts tear sectors, and the direct writes of a killed process complete late.
+TEST(TwinTest, large_direct_appends_mix_with_small_buffered_ones) {
+  std::uint64_t direct_writes = 0;
+  const bool all = for_each_seed(6, [&](std::uint64_t seed) {
+    Twin twin(seed, 24);
+    twin.run(300);
+    direct_writes += twin.direct_writes();
+  });
+  if (all) {
+    EXPECT_GT(direct_writes, 20u);
   }
 }
 

@@ -241,6 +241,11 @@ struct CheckpointTuning {
   std::uint64_t bytes = 64 * kMiB;
 };
 
+// [tuning.segments]: the writes to the segment files of partitions.
+struct SegmentTuning {
+  std::uint64_t direct_bytes_max = 256 * kKiB;  // the largest append that uses O_DIRECT
+};
+
 // [tuning.compaction]: the resource limits of log compaction.
 struct CompactionTuning {
   std::uint64_t bytes_per_second = 16 * kMiB;  // bytes read, written and decompressed per Raft group
@@ -318,6 +323,7 @@ struct TuningConfig {
   BatchTuning batch;
   WalTuning wal;
   CheckpointTuning checkpoint;
+  SegmentTuning segments;
   CompactionTuning compaction;
   NetTuning net;
   RaftTuning raft;

@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "esc/base/bug_injection.h"
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
@@ -52,6 +53,12 @@ struct RollRules {
   bool operator==(const RollRules&) const = default;
 };
 
+// Bugs that the simulator can inject into this module.
+enum class InjectedBug : std::uint8_t {
+  none,
+  direct_write_not_synced,  // treats a completed O_DIRECT append as durable
+};
+
 struct Options {
   std::uint64_t segment_bytes = 256 * kMiB;  // initial RollRules
   std::int64_t segment_ms = -1;              //
@@ -59,9 +66,10 @@ struct Options {
   // full.
   std::uint32_t index_interval_bytes = 32 * 1024;
   std::uint64_t write_back_bytes = 1 * kMiB;  // new bytes that trigger writeback (sync_range)
-  // Appends of at least this size and below 256 KiB use O_DIRECT. Smaller appends are combined in the page
-  // cache, and larger ones use uncached buffered writes. Must be at least kBlockBytes.
+  // Appends in this size range use O_DIRECT, and all others use the page cache. The minimum must be at least
+  // kBlockBytes.
   std::uint64_t direct_bytes_min = 16 * kKiB;
+  std::uint64_t direct_bytes_max = 256 * kKiB;
   // Reads of at least this size may use O_DIRECT. Must be at least 3 * kBlockBytes.
   std::uint64_t direct_read_bytes_min = 64 * kKiB;
   // Before a file is deleted, its space is freed by punching holes of this size. Freeing a large file at once
@@ -70,6 +78,7 @@ struct Options {
   // The resources shared by the partitions of one core (see resources.h), which must outlive the partition
   // log. If null, the partition log creates a small private set.
   Resources* resources = nullptr;
+  BugInjection<InjectedBug> injected_bug{};  // simulator only
 };
 
 namespace detail {

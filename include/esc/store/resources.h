@@ -21,7 +21,8 @@ struct ResourceLimits {
   // The limit on appends in flight. Each needs an iovec array of 4 KiB. Further appends wait in a queue.
   std::uint32_t appends_max = 32;
   // The limit on the total size of the appends in flight. It keeps the device queue short, because a long
-  // queue would delay WAL writes. An append that is larger than the limit runs alone.
+  // queue would delay WAL writes. An append that is larger than the limit runs alone. The buffer pool
+  // for O_DIRECT appends has about twice this size.
   std::uint64_t append_bytes_max = 1024 * 1024;
   // The limit on the total size of the reads in flight. It is small so that reads barely delay WAL writes on
   // the same device. If the appends in flight are larger in total than this value, their size becomes the

@@ -6,7 +6,7 @@ import threading
 import time
 
 from harness import records as rec
-from harness.cases import check, check_equal, eventually, test
+from harness.cases import Context, check, check_equal, eventually, test
 from harness.disk import FrailDisk, SmallDisk
 from harness.protocol import ProtocolError, RawClient
 from harness.records import batch_of
@@ -154,9 +154,9 @@ def a_stock_producer_gets_through_a_full_disk_without_an_error(context):
 class Writer(threading.Thread):
     """One event after the other, until something is not acknowledged."""
 
-    def __init__(self, server):
+    def __init__(self, server, record_bytes: int = 20_000):
         super().__init__(daemon=True)
-        self.server, self.acknowledged = server, []
+        self.server, self.record_bytes, self.acknowledged = server, record_bytes, []
 
     def run(self):
         try:
@@ -164,7 +164,7 @@ class Writer(threading.Thread):
                 client.create_topic("t")
                 while True:
                     number = len(self.acknowledged)
-                    answer = client.produce("t", 0, batch_of([b"%d:" % number + b"x" * 20_000]), timeout_ms=30_000)
+                    answer = client.produce("t", 0, batch_of([b"%d:" % number + b"x" * self.record_bytes]), timeout_ms=30_000)
                     if answer["error_code"] != 0:
                         return
                     self.acknowledged.append(answer["base_offset"])
@@ -217,15 +217,28 @@ bytes = '1MiB'
 """
 
 
-@test()
-def what_was_acknowledged_is_on_the_device_when_it_fails(context):
+# Each batch is appended with O_DIRECT, and the WAL holds only the last few.
+LARGE_DIRECT = """
+[tuning.wal]
+segment_bytes = '4MiB'
+bytes_max = '16MiB'
+spare_segments = 1
+[tuning.segments]
+direct_bytes_max = '4MiB'
+[tuning.checkpoint]
+interval_ms = 100
+bytes = '4MiB'
+"""
+
+
+def fail_device_under_load(context: Context, settings: str, record_bytes: int, records: int) -> None:
     disk = FrailDisk(context, 400)
     config = context.dir / "escd.toml"
-    config.write_text(RESTLESS)
+    config.write_text(settings)
     server = context.server(data_dir=disk.path / "data").start("--config", str(config))
-    before, writer = disk.flushes(), Writer(server)
+    before, writer = disk.flushes(), Writer(server, record_bytes)
     writer.start()
-    writer.wait_for(1000)
+    writer.wait_for(records)
     known = len(writer.acknowledged)
     check(disk.flushes() - before >= known - 1, f"{known} events one after the other, and the device was flushed {disk.flushes() - before} times")
     acknowledged = break_down(disk, server, writer)
@@ -234,6 +247,16 @@ def what_was_acknowledged_is_on_the_device_when_it_fails(context):
     server.start("--config", str(config))
     check_all_there(server, writer)
     context.note(f"{len(writer.acknowledged)} acknowledged before the fault")
+
+
+@test()
+def what_was_acknowledged_is_on_the_device_when_it_fails(context: Context) -> None:
+    fail_device_under_load(context, RESTLESS, 20_000, 1000)
+
+
+@test()
+def large_direct_appends_are_on_the_device_when_it_fails(context: Context) -> None:
+    fail_device_under_load(context, LARGE_DIRECT, 1_040_000, 30)
 
 
 @test()
