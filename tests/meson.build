@@ -8,9 +8,9 @@ slow_tests = {
   'coord': ['RandomConsumers.never_share_a_partition_*', 'RandomGroup.keeps_its_promises_*'],
   'raft': ['Raft/PlantedBug.*'],
   'replica': ['RaftGroup.every_acknowledged_batch_survives_*power_cuts*', 'CompactedCluster.every_member_ends_*',
-              'MissingFiles.whichever_*:MissingFiles.so_does_one_*', 'Rolling.members_end_segments_alike_*',
+              'Deferral.a_power_cut_*', 'MissingFiles.whichever_*:MissingFiles.so_does_one_*', 'Rolling.members_end_segments_alike_*',
               'RaftGroup.every_acknowledged_batch_survives_kills_at_*', 'EventIds.each_event_is_there_once_per_window_through_*'],
-  'store': ['CompactedTwinTest.*', 'TwinTest.the_log_agrees_*'],
+  'store': ['CompactedTwinTest.*', 'TwinTest.*'],
   'wal': ['Truncation.the_log_after_any_crash_*', 'Crash.while_excess_segments_are_removed'],
 }
 unit_tests = []

@@ -25,8 +25,9 @@ RaftGroupParts::RaftGroupParts(io::Env env, obs::LogSource logger, const RaftGro
 std::uint32_t RaftGroupParts::write_segments() {
   const bool urgent = context.shutting_down || context.recovering || log.disk_is_short() ||
                       (peers != nullptr && peers->frees_room());
-  const std::uint32_t begun =
-      segments.do_work(context.now, urgent ? SegmentWriter::Pace::urgent : SegmentWriter::Pace::lazy);
+  using Pace = SegmentWriter::Pace;
+  const Pace pace = urgent ? Pace::urgent : checkpointer.allows_deferral() ? Pace::deferring : Pace::lazy;
+  const std::uint32_t begun = segments.do_work(context.now, pace);
   context.stats.segment_writes += begun;
   return begun;
 }

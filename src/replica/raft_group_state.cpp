@@ -15,6 +15,7 @@ RaftGroupState::RaftGroupState(RaftGroupContext given, ReplicatedLog::Owner& own
            .burying =
                [this](Partition& partition) { derived_state.ids().forget_deleted_partition(partition); }}),
       segments(ring, context.logger,
+               PartitionActivity(context.options.checkpoint_interval, context.options.defer_partitions_min),
                {.group = context.options.id,
                 .directory = context.options.data_directory,
                 .append_time =

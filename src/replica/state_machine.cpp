@@ -73,7 +73,10 @@ void StateMachine::apply_change(std::uint64_t serial) {
       break;
     case logfmt::EntryKind::branch: commit_branch(record); break;
     case logfmt::EntryKind::metadata: known = listener.on_metadata(group, record.index, body); break;
-    case logfmt::EntryKind::log_start: move_log_start(partition, body); break;
+    case logfmt::EntryKind::log_start:
+      move_log_start(partition, body);
+      parts_.checkpointer.records_deleted(record.index);
+      break;
   }
   if (!known) return parts_.context.fail(known.error().message);
   parts_.ring.settle(serial);

@@ -300,12 +300,13 @@ bool FileSystem::exists(const std::string& path) const {
 int FileSystem::list(const std::string& name, std::vector<io::DirectoryEntry>& entries) const {
   const std::string directory = without_root(name);
   if (!directories_.contains(directory)) return ENOENT;
-  for (const std::string& child : directories_)
-    if (!child.empty() && child != directory && parent_of(child) == directory)
-      entries.push_back({child.substr(directory.size() + 1), 0, true});
-  for (const auto& [path, inode] : names_)
-    if (parent_of(path) == directory)
-      entries.push_back({path.substr(directory.size() + 1), inode->seen.size(), false});
+  for (auto child = directories_.upper_bound(directory);
+       child != directories_.end() && child->starts_with(directory); ++child)
+    if (parent_of(*child) == directory) entries.push_back({child->substr(directory.size() + 1), 0, true});
+  for (auto file = names_.lower_bound(directory); file != names_.end() && file->first.starts_with(directory);
+       ++file)
+    if (parent_of(file->first) == directory)
+      entries.push_back({file->first.substr(directory.size() + 1), file->second->seen.size(), false});
   std::sort(entries.begin(), entries.end(),
             [](const io::DirectoryEntry& a, const io::DirectoryEntry& b) { return a.name < b.name; });
   return 0;

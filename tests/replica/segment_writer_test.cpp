@@ -53,6 +53,10 @@ class SegmentWriterTest : public testing::Test {
     now_ = now;
     return writer_.do_work(now, SegmentWriter::Pace::lazy);
   }
+  std::uint32_t defer_at(Nanos now) {
+    now_ = now;
+    return writer_.do_work(now, SegmentWriter::Pace::deferring);
+  }
 
   std::unique_ptr<std::byte, FreeApart> memory_{
       static_cast<std::byte*>(std::aligned_alloc(kBlockBytes, kRingBytes))};
@@ -63,6 +67,7 @@ class SegmentWriterTest : public testing::Test {
   Topic two_{2};
   SegmentWriter writer_{ring_,
                         {},
+                        PartitionActivity(3 * kSecond, 256),
                         {.group = RaftGroupId(0),
                          .directory = "/data",
                          .append_time = [](WallMs, WallMs) { return WallMs{-1}; },
@@ -173,6 +178,38 @@ TEST_F(SegmentWriterTest, a_failed_write_names_partition_and_cause) {
   EXPECT_NE(failures_[0].find("t1-0 failed: EIO at 4096"), std::string::npos);
   EXPECT_FALSE(ring_.entry(0).settled);
   EXPECT_FALSE(writer_.idle());
+}
+
+TEST_F(SegmentWriterTest, small_backlogs_are_deferred_for_thirty_seconds_and_written_together) {
+  produce(one_);
+  produce(two_);
+  EXPECT_EQ(defer_at(now_ + 29 * kSecond), 0u);
+  EXPECT_EQ(defer_at(now_ + kSecond), 2u);
+}
+
+TEST_F(SegmentWriterTest, a_deferred_backlog_that_grows_overtakes_the_others) {
+  produce(one_);
+  produce(two_);
+  EXPECT_EQ(defer_at(kLongEnough), 0u);
+  for (int i = 0; i < 4; ++i) produce(two_, 20'000);
+  EXPECT_EQ(defer_at(now_), 1u);
+  EXPECT_TRUE(two_.log->append_in_progress());
+}
+
+TEST_F(SegmentWriterTest, deferred_backlogs_are_written_before_the_ring_reaches_its_threshold) {
+  produce(one_);
+  while (ring_.unsettled_percent() < 65) append(two_);
+  EXPECT_EQ(defer_at(kLongEnough), 0u);
+  while (ring_.unsettled_percent() < 70) append(two_);
+  EXPECT_EQ(defer_at(now_), 1u);
+}
+
+TEST_F(SegmentWriterTest, a_partition_with_short_retention_is_not_deferred) {
+  two_.partition.set_retention({.ms = 60'000});
+  produce(one_);
+  produce(two_);
+  EXPECT_EQ(defer_at(kLongEnough), 1u);
+  EXPECT_TRUE(two_.log->append_in_progress());
 }
 
 }  // namespace

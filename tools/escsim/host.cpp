@@ -31,10 +31,21 @@ std::optional<std::uint32_t> checksum_of(const replica::FrameRing& ring, Index i
   return crc32c(ByteView(entry.data, entry.bytes));
 }
 
+// Returns true if the WAL has released a batch whose segment write has not begun.
+bool released_unwritten_batch(const replica::RaftGroup& group) {
+  return std::ranges::any_of(group.partitions(), [&](replica::Partition* partition) {
+    const std::uint64_t first = partition->backlog().first;
+    return first != replica::kNoEntry &&
+           group.ring().entry(first).index <= group.core().log().snapshot_index();
+  });
+}
+
 void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
   group.store.punch_bytes = 8 * kKiB;       // segments are small here
   group.store.direct_bytes_min = 4 * kKiB;  // and so are appends
   group.store.direct_read_bytes_min = 12 * kKiB;
+  group.store.direct_bytes_max = s.direct_bytes_max;
+  if (s.defers_writes) group.defer_partitions_min = 1;
   group.wal.cluster_id = kClusterNumber;
   group.wal.node = group.node;
   group.wal.segment_bytes = s.wal_segment_bytes;
@@ -456,6 +467,9 @@ void Host::observe_group(replica::RaftGroup& group) {
   Seen& seen = entry->second;
   const View view = view_of(group);
   if (!fresh && view == seen.view) return;
+  if (view.snapshot != seen.view.snapshot && released_unwritten_batch(group))
+    world_.model.fail(fmt::format("{}: a checkpoint of Raft group {} covers an unwritten batch", name_,
+                                  group.id().value()));
   seen.view = view;
   if (core.is_leader()) world_.model.leader(group.id(), core.term(), node(), boots_);
   if (world_.scenario.drops_forbidden && group.stats().appends_dropped > 0)

@@ -24,6 +24,28 @@ void learn_and_forget(Scenario& s) {
   s.chaos_time = 8 * kSecond;
 }
 
+// Backlogs stay small, and a node runs long enough between power cuts to write a deferred checkpoint.
+void defer_and_cut_power(Scenario& s) {
+  s.defers_writes = true;
+  s.forgets = s.topic_changes = false;
+  s.checkpoint_interval = 200 * kMillisecond;
+  s.record_bytes_max = 64;
+  s.frame_arena_bytes = 4 * kMiB;
+  s.crash_every = s.stop_every = s.eio_every = 0;
+  s.power_every = 3 * kSecond;
+  s.chaos_time = 5 * kSecond;
+}
+
+// Segments are large enough that all appends between two checkpoints use O_DIRECT.
+void append_directly_and_cut_power(Scenario& s) {
+  s.defers_writes = false;
+  s.segment_bytes = s.direct_bytes_max = kMiB;
+  s.checkpoint_interval = 200 * kMillisecond;
+  s.record_bytes_max = 1200;
+  s.power_every = 2 * kSecond;
+  s.chaos_time = 6 * kSecond;
+}
+
 void expire_by_own_clock(shard::ShardOptions& options) {
   options.group.replica_injected_bug = replica::InjectedBug::own_clock_expires;
 }
@@ -437,6 +459,24 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
            s.think_max = 3 * kMillisecond;
            s.chaos_time = 6 * kSecond;
          }},
+    {.name = "checkpoint_past_deferred",
+     .what = "a checkpoint covers batches whose segment write is deferred",
+     .seeds = 60,
+     .apply =
+         [](shard::ShardOptions& options) {
+           options.group.replica_injected_bug = replica::InjectedBug::checkpoint_past_deferred;
+         },
+     .nodes = 1,
+     .surround = defer_and_cut_power},
+    {.name = "direct_write_not_synced",
+     .what = "a checkpoint does not sync segment appends that used O_DIRECT",
+     .seeds = 60,
+     .apply =
+         [](shard::ShardOptions& options) {
+           options.group.store.injected_bug = store::InjectedBug::direct_write_not_synced;
+         },
+     .nodes = 3,
+     .surround = append_directly_and_cut_power},
     {.name = "last_change_forgotten",
      .what = "a controller that loses leadership assumes that its last change was not applied",
      .seeds = 400,

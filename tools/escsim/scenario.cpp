@@ -44,6 +44,11 @@ void choose_sizes(Scenario& s, Prng& prng) {
   s.think_max = prng.between(2, 60) * kMillisecond;
 }
 
+void choose_segment_writes(Scenario& s, Prng prng) {
+  s.defers_writes = prng.chance(1, 4);
+  if (prng.chance(1, 4)) s.direct_bytes_max = 12 * kKiB;
+}
+
 void choose_timing(Scenario& s, Prng& prng) {
   s.network.latency_max = prng.between(30, 2000) * kMicrosecond;
   s.network.slow_one_in = prng.chance(1, 2) ? static_cast<std::uint32_t>(prng.between(20, 500)) : 0;
@@ -286,6 +291,7 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if (age != Age::lasting) choose_passing_time(s, Prng(seed).fork(27));
   if (Prng delays = Prng(seed).fork(53); age == Age::newest && delays.chance(1, 3))
     s.idle_watermark_delay = delays.between(6, 200) * kMillisecond;
+  if (age == Age::newest) choose_segment_writes(s, Prng(seed).fork(52));
   if (age == Age::newest && Prng(seed).fork(29).chance(1, 3)) add_transactions(s, seed);
   return s;
 }

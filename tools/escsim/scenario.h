@@ -40,6 +40,8 @@ struct Scenario {
   std::uint64_t segment_bytes = 32 * kKiB;
   Nanos checkpoint_interval = kSecond;
   std::uint64_t checkpoint_bytes = 128 * kKiB;
+  bool defers_writes = false;  // one active partition is enough to defer segment writes and checkpoints
+  std::uint64_t direct_bytes_max = 256 * kKiB;
   std::uint64_t retain_bytes = 256 * kKiB;
   Nanos rebalance_after = 2 * kSecond;
   std::uint64_t recovery_bytes_per_second = 8 * kMiB;

@@ -15,6 +15,7 @@ enum class InjectedBug : std::uint8_t {
   replay_applies_uncommitted,    // treats every durable entry as committed at startup
   checkpoint_past_durable,       // checkpoints entries that are not yet durable in the local WAL
   checkpoint_without_sync,       // writes the checkpoint without syncing the segment files
+  checkpoint_past_deferred,      // checkpoints batches whose segment write is deferred
   incarnation_ignored,           // identifies peers by node id alone, even after a disk replacement
   blank_disk_is_member,          // lets an empty replica participate at once under its old node id
   offsets_kept_at_step_down,     // does not roll back the offsets of uncommitted batches

@@ -140,6 +140,9 @@ struct SegmentBacklog : ListNode<SegmentBacklog> {
   std::uint64_t last = kNoEntry;  // serial number of the newest batch in the backlog
   std::uint64_t bytes = 0;        // size of the backlog, including the batches being written
   Nanos waiting_since = 0;
+  std::uint64_t active_in = 0;  // the last window of PartitionActivity in which a batch was added
+  bool unsynced = false;        // the partition has batches whose sync has not begun
+  bool deferred = false;        // the backlog is small and waits longer than usual
 };
 
 class Partition {
@@ -169,8 +172,8 @@ class Partition {
   [[nodiscard]] Offset log_start_offset() const {
     return std::max(log_->log_start_offset(), log_start_wanted_);
   }
-  // Returns the total size of the segment files.
-  [[nodiscard]] std::uint64_t stored_bytes() const { return log_->bytes(); }
+  // Returns the size of the committed batches, including those that are not yet in the segment files.
+  [[nodiscard]] std::uint64_t stored_bytes() const { return log_->bytes() + backlog_.bytes; }
   [[nodiscard]] bool deleted() const { return deleted_; }
 
   [[nodiscard]] const Retention& retention() const { return retention_; }

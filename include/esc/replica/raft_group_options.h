@@ -44,6 +44,9 @@ struct RaftGroupOptions {
   Nanos batch_delay = kMillisecond;
   Nanos checkpoint_interval = 10 * kSecond;
   std::uint64_t checkpoint_bytes = 64 * kMiB;
+  // With at least this many active partitions, small segment writes and checkpoints are deferred (decision
+  // 0052).
+  std::uint32_t defer_partitions_min = 256;
   // The approximate amount of checkpoint state that one event loop iteration serializes.
   std::uint64_t checkpoint_step_bytes = 32 * kKiB;
   Nanos retention_interval = 30 * kSecond;

@@ -1,6 +1,7 @@
 #include "checkpointer.h"
 
 #include <algorithm>
+#include <span>
 
 #include "../raft_group_parts.h"
 #include "../snapshot/snapshot_fetch.h"
@@ -14,6 +15,8 @@ constexpr Nanos kDeletedAfter = kSecond;  // checkpoint soon after a deletion, t
 // only after a checkpoint.
 constexpr std::uint64_t kSpareBytes = 64 * kKiB;
 constexpr std::size_t kReleasesPerIteration = 512;
+// Concurrent syncs leave kernel workers free for WAL writes. The limit does not apply during shutdown.
+constexpr std::size_t kSyncsWhileServing = 8;
 
 const char* doing(FileSaver::Step step) {
   switch (step) {
@@ -54,6 +57,9 @@ Index Checkpointer::settled() {
   settled_cursor_ = std::max(settled_cursor_, parts_.ring.entry_front());
   for (; settled_cursor_ < parts_.machine.next_serial(); ++settled_cursor_) {
     const EntryRecord& record = parts_.ring.entry(settled_cursor_);
+    if (parts_.context.is_injected(InjectedBug::checkpoint_past_deferred) && record.partition != nullptr &&
+        record.partition->backlog().deferred)
+      continue;
     if (!record.settled) return record.index.prev();
   }
   return parts_.commit;
@@ -65,12 +71,31 @@ Index Checkpointer::target() {
   return std::min(settled(), parts_.log.core().durable_index());
 }
 
+bool Checkpointer::allows_deferral() const {
+  if (!parts_.segments.activity().worth_deferring()) return false;
+  const bool awaited = covered_ < std::max(deleted_at_, void_before()) ||
+                       parts_.partitions.deletion_awaits_checkpoint(covered_) || parts_.snapshots.fetching();
+  return !awaited && !disk_full_ && !parts_.segments.disk_full() && !parts_.log.disk_is_short() &&
+         parts_.log.wal().live_bytes() < parts_.context.options.wal.bytes_max / 4 * 3;
+}
+
+bool Checkpointer::deferred(Nanos now) const {
+  // When deferral ends, the deferred batches are written first, so that one checkpoint covers them all.
+  if (!allows_deferral()) return parts_.segments.has_deferred() && !parts_.segments.disk_full();
+  // Half of the WAL is left for unwritten batches and for the entries that arrive during the checkpoint. A
+  // cluster node retains two checkpoint intervals in the other half.
+  const std::uint64_t bytes_max = parts_.context.options.wal.bytes_max / (parts_.peers == nullptr ? 2 : 4);
+  return !files_changed_ && now - last_ < parts_.segments.activity().delay_max() &&
+         parts_.log.bytes_written() - log_bytes_ < bytes_max;
+}
+
 bool Checkpointer::due(Nanos now) {
   if (held_ || parts_.snapshots.holds_state()) return false;
   if (!idle() || now < retry_at_ || parts_.context.recovering || target() < covered_) return false;
   if (target() == covered_ && !files_changed_) return false;
   if (parts_.context.shutting_down)
     return !parts_.ring.has_queued() && parts_.log.wal().in_flight() == 0 && parts_.segments.idle();
+  if (deferred(now)) return false;
   const bool voided = covered_ < void_before() && target() >= void_before();
   return voided || now - last_ >= parts_.context.options.checkpoint_interval ||
          (parts_.partitions.deletion_awaits_checkpoint(covered_) && now - last_ >= kDeletedAfter) ||
@@ -138,7 +163,8 @@ Partition* Checkpointer::partition_to_sync() {
 
 std::uint32_t Checkpointer::sync_some() {
   std::uint32_t work = 0;
-  for (Sync& sync : syncs_) {
+  for (Sync& sync :
+       std::span(syncs_).first(parts_.context.shutting_down ? syncs_.size() : kSyncsWhileServing)) {
     if (sync.busy) continue;
     Partition* const next = partition_to_sync();
     if (next == nullptr) break;
@@ -148,6 +174,7 @@ std::uint32_t Checkpointer::sync_some() {
     record.identity = partition.identity();
     record.state.segments.clear();
     partition.log().snapshot(record.state);
+    parts_.segments.activity().synced(partition.backlog());
     // Save the rules in effect at the end of the files. Later changes follow `target_` and will be replayed.
     record.identity.set_rolling(partition.log().rolling());
     if (parts_.context.is_injected(InjectedBug::checkpoint_without_sync)) continue;

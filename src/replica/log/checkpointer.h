@@ -36,6 +36,10 @@ class Checkpointer {
   [[nodiscard]] Index covered() const { return covered_; }
   // Requests a checkpoint even without new entries, for example to release files that compaction replaced.
   void files_changed() { files_changed_ = true; }
+  // Reports that the entry at `index` deleted records, whose space only a checkpoint can free.
+  void records_deleted(Index index) { deleted_at_ = index; }
+  // Returns true if small segment writes and the next checkpoint may be deferred (decision 0052).
+  [[nodiscard]] bool allows_deferral() const;
   // Writes a checkpoint for a snapshot that was fetched from another node and ends at `index`. Calls
   // Snapshots::installed() afterward. Requires idle().
   void install(Index index, Term term, const raft::Configuration& configuration);
@@ -66,6 +70,7 @@ class Checkpointer {
   // Returns the index that a checkpoint would cover if it began now.
   [[nodiscard]] Index target();
   [[nodiscard]] bool due(Nanos now);
+  [[nodiscard]] bool deferred(Nanos now) const;
   void begin(Nanos now);
   void list_partitions();
   [[nodiscard]] Partition* partition_to_sync();
@@ -87,6 +92,7 @@ class Checkpointer {
   Phase phase_ = Phase::idle;
   Index covered_{0};
   Index covered_before_{0};  // index covered by the previous checkpoint
+  Index deleted_at_{0};      // the last entry that moved a log start offset
   bool held_ = false;
   bool files_changed_ = false;
   bool disk_full_ = false;
@@ -104,7 +110,7 @@ class Checkpointer {
   std::size_t cursor_ = 0;  // next position in listed_ to sync or release
   std::uint32_t syncs_in_flight_ = 0;
   Errc error_ = Errc::ok;
-  std::array<Sync, 8> syncs_;
+  std::array<Sync, 16> syncs_;
   std::vector<ForgottenIds> forgotten_;  // files to remove after the next checkpoint
   Checkpoint checkpoint_;                // reused for each checkpoint to avoid allocations
   FileSaver saver_;

@@ -20,6 +20,22 @@ constexpr std::uint64_t kHeldPercent = 80;
 constexpr std::uint64_t kPercentPerWrite = 3;
 constexpr Nanos kRetryAfterNoSpace = 250 * kMillisecond;
 constexpr std::uint64_t kBytesPerWrite = 1 * kMiB;
+// Only backlogs below this size are deferred.
+constexpr std::uint64_t kDeferredBytesMax = 64 * kKiB;
+// Retention sees only the segment files. With limits below these, deferral would delay it noticeably.
+constexpr std::int64_t kShortRetentionMs = 3'600'000;
+constexpr std::int64_t kSmallRetentionBytes = 16 * kMiB;
+// Writes below kBurstBytesMax only copy to the page cache, and cost less than waking a kernel worker and the
+// event loop. With many partitions, this number of further writes may therefore start together with one.
+constexpr std::uint64_t kBurstWrites = 15;
+constexpr std::uint64_t kBurstBytesMax = store::Options().direct_bytes_min;
+
+bool is_deferrable(const SegmentBacklog& backlog) {
+  const Retention& limits = backlog.partition.retention();
+  return backlog.bytes < kDeferredBytesMax && !backlog.partition.compaction() &&
+         (limits.ms < 0 || limits.ms >= kShortRetentionMs) &&
+         (limits.bytes < 0 || limits.bytes >= kSmallRetentionBytes);
+}
 
 }  // namespace
 
@@ -32,10 +48,11 @@ struct SegmentWriter::Write {
   std::array<std::uint64_t, store::kAppendBatchesMax> serials;  // the batches' ring entries
   std::size_t count = 0;
   std::uint64_t bytes = 0;
+  bool deferred = false;  // the backlog was deferred
 };
 
-SegmentWriter::SegmentWriter(FrameRing& ring, obs::LogSource log, Options options)
-    : ring_(ring), log_(log), options_(std::move(options)), writes_(kWritesMax) {
+SegmentWriter::SegmentWriter(FrameRing& ring, obs::LogSource log, PartitionActivity activity, Options options)
+    : ring_(ring), log_(log), activity_(activity), options_(std::move(options)), writes_(kWritesMax) {
   for (Write& write : writes_) {
     write.writer = this;
     free_.push_back(&write);
@@ -50,6 +67,12 @@ void SegmentWriter::add(SegmentBacklog& backlog, std::uint64_t serial, Nanos now
   backlog.last = serial;
   backlog.bytes += bytes;
   unwritten_bytes_ += bytes;
+  activity_.add(backlog);
+  if (backlog.deferred && !is_deferrable(backlog)) {
+    backlog.deferred = false;
+    backlog.unlink();
+    waiting_.push_front(backlog);
+  }
   queue(backlog, now);
 }
 
@@ -61,22 +84,79 @@ void SegmentWriter::drop(SegmentBacklog& backlog) {
   unwritten_bytes_ -= backlog.bytes;
   backlog.first = kNoEntry;
   backlog.bytes = 0;
+  backlog.deferred = false;
+  activity_.synced(backlog);
   if (backlog.linked()) backlog.unlink();
 }
 
 std::uint32_t SegmentWriter::do_work(Nanos now, Pace pace) {
   now_ = now;
-  if (waiting_.empty() && in_flight() == 0) disk_full_ = false;  // the unwritten data was deleted
-  if (waiting_.empty() || now < retry_at_) return 0;
-  const std::uint64_t writes_max = pace == Pace::urgent ? kWritesMax : lazy_writes_max(now);
+  activity_.advance(now);
+  if (waiting_.empty() && deferred_.empty()) {
+    if (in_flight() == 0) disk_full_ = false;  // the unwritten data was deleted
+    return 0;
+  }
+  if (now < retry_at_) return 0;
+  if (pace == Pace::deferring) defer_small_backlogs();
+  const std::uint64_t needed = pace == Pace::urgent ? kWritesMax : writes_for_ring_space();
+  const std::uint64_t writes_max = std::max(needed, std::uint64_t{1});
   std::uint32_t begun = 0;
-  // One pass over the list at most: partitions with a write in progress go to the back.
+  // Deferred backlogs go first, because they hold the oldest frames.
+  if (needed > 0 || deferred_is_due(pace)) begun += write_from(deferred_, writes_max);
+  if (needed > 0 || (!waiting_.empty() && now - waiting_.front().waiting_since >= kWriteAfter))
+    begun += write_from(waiting_, writes_max);
+  return begun;
+}
+
+void SegmentWriter::defer_small_backlogs() {
+  while (!waiting_.empty() && now_ - waiting_.front().waiting_since >= kWriteAfter &&
+         is_deferrable(waiting_.front())) {
+    SegmentBacklog& backlog = waiting_.pop_front();
+    backlog.deferred = true;
+    deferred_.push_back(backlog);
+  }
+}
+
+// A follower must keep room for the largest message plus two frames.
+std::uint64_t SegmentWriter::held_percent_max() const {
+  const std::uint64_t spare =
+      std::min(std::uint64_t{400} * ring_.frame_bytes_max() / ring_.capacity(), std::uint64_t{100});
+  return std::min(kHeldPercent, 100 - spare);
+}
+
+// Returns the number of concurrent writes that the ring's occupancy requires.
+std::uint64_t SegmentWriter::writes_for_ring_space() {
+  // Settled frames serve as the tail cache and usually fill the ring, so count only unsettled ones.
+  const std::uint64_t waiting = unwritten_bytes_ * 100 / ring_.capacity();
+  const std::uint64_t held = ring_.unsettled_percent();
+  const std::uint64_t beyond =
+      std::max(waiting - std::min(waiting, kWaitingPercent), held - std::min(held, held_percent_max()));
+  if (beyond > 0) return std::min(1 + beyond / kPercentPerWrite, std::uint64_t{kWritesMax});
+  return ring_.apart_bytes() > 0 ? 1 : 0;
+}
+
+// Small writes free ring space slowly, so they start before the ring reaches its threshold.
+bool SegmentWriter::deferred_is_due(Pace pace) {
+  if (deferred_.empty()) return false;
+  return pace != Pace::deferring || now_ - deferred_.front().waiting_since >= activity_.delay_max() ||
+         ring_.unsettled_percent() >= held_percent_max() * 7 / 8;
+}
+
+std::uint32_t SegmentWriter::write_from(IntrusiveList<SegmentBacklog>& backlogs, std::uint64_t writes_max) {
+  if (in_flight() >= writes_max) return 0;
+  const bool many = has_deferred() || activity_.worth_deferring();
+  const std::uint64_t burst_max = std::min(writes_max + (many ? kBurstWrites : 0), std::uint64_t{kWritesMax});
+  std::uint32_t begun = 0;
+  // One pass over the list at most: partitions with a write in progress go to the back of `waiting_`.
   const SegmentBacklog* first_requeued = nullptr;
-  while (!waiting_.empty() && in_flight() < writes_max && now >= retry_at_) {
-    SegmentBacklog& backlog = waiting_.front();
-    if (&backlog == first_requeued) break;
-    waiting_.pop_front();
+  while (!backlogs.empty() && now_ >= retry_at_) {
+    SegmentBacklog& backlog = backlogs.front();
+    if (&backlog == first_requeued ||
+        in_flight() >= (backlog.bytes < kBurstBytesMax ? burst_max : writes_max))
+      break;
+    backlogs.pop_front();
     if (backlog.partition.log().append_in_progress()) {
+      backlog.deferred = false;
       waiting_.push_back(backlog);
       if (first_requeued == nullptr) first_requeued = &backlog;
       continue;
@@ -85,21 +165,6 @@ std::uint32_t SegmentWriter::do_work(Nanos now, Pace pace) {
     ++begun;
   }
   return begun;
-}
-
-// Returns the number of writes allowed in flight. Requires a waiting partition.
-std::uint64_t SegmentWriter::lazy_writes_max(Nanos now) {
-  // Settled frames serve as the tail cache and usually fill the ring, so count only unsettled ones.
-  const std::uint64_t waiting = unwritten_bytes_ * 100 / ring_.capacity();
-  const std::uint64_t held = ring_.unsettled_percent();
-  // A follower drops entries unless it has room for the largest message plus two frames.
-  const std::uint64_t spare =
-      std::min(std::uint64_t{400} * ring_.frame_bytes_max() / ring_.capacity(), std::uint64_t{100});
-  const std::uint64_t held_max = std::min(kHeldPercent, 100 - spare);
-  const std::uint64_t beyond =
-      std::max(waiting - std::min(waiting, kWaitingPercent), held - std::min(held, held_max));
-  if (beyond > 0) return std::min(1 + beyond / kPercentPerWrite, std::uint64_t{kWritesMax});
-  return ring_.apart_bytes() > 0 || now - waiting_.front().waiting_since >= kWriteAfter ? 1 : 0;
 }
 
 void SegmentWriter::queue(SegmentBacklog& backlog, Nanos now) {
@@ -111,6 +176,8 @@ void SegmentWriter::queue(SegmentBacklog& backlog, Nanos now) {
 void SegmentWriter::begin(SegmentBacklog& backlog) {
   Write& write = *free_.back();
   free_.pop_back();
+  write.deferred = std::exchange(backlog.deferred, false);
+  if (write.deferred) ++deferred_in_flight_;
   take_batches(backlog, write);
   // Small batches use disproportionate ring space, so requeue the remainder without restarting its delay.
   if (write.count == write.batches.size() && backlog.first != kNoEntry) waiting_.push_back(backlog);
@@ -149,6 +216,7 @@ std::uint64_t SegmentWriter::behind(const SegmentBacklog& backlog, std::uint64_t
 
 void SegmentWriter::end(Write& write, Errc code) {
   free_.push_back(&write);
+  if (write.deferred) --deferred_in_flight_;
   if (write.backlog == nullptr) return release_batches(write, code);
   SegmentBacklog& backlog = *write.backlog;
   Partition& partition = backlog.partition;
