@@ -292,7 +292,8 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if (Prng delays = Prng(seed).fork(53); age == Age::newest && delays.chance(1, 3))
     s.idle_watermark_delay = delays.between(6, 200) * kMillisecond;
   if (age == Age::newest) choose_segment_writes(s, Prng(seed).fork(52));
-  if (age == Age::newest && Prng(seed).fork(29).chance(1, 3)) add_transactions(s, seed);
+  if ((age == Age::newest || age == Age::eager) && Prng(seed).fork(29).chance(1, 3))
+    add_transactions(s, seed);
   return s;
 }
 

@@ -126,7 +126,8 @@ enum class Age : std::uint8_t {
   whole,    // without clusters that begin as one node, and all below
   fresh,    // without data and clocks that go back, full clusters, topics that forget, and all below
   lasting,  // without events that expire, and copies of nodes that run
-  direct,   // without transactions
+  direct,   // without transactions, and all below
+  eager,    // without deferred segment writes and late idle watermarks
   newest,
   forced,          // with forced starts, in seeds of their own
   upgraded,        // with nodes of two releases, in seeds of their own
@@ -160,7 +161,9 @@ inline constexpr std::array kAges = {
     AgeName{
         Age::lasting, "lasting",
         "For old regression seeds: like --direct, and without expiring records or copies of running nodes"},
-    AgeName{Age::direct, "direct", "For old regression seeds: run without transactions"},
+    AgeName{Age::direct, "direct", "For old regression seeds: like --eager, and without transactions"},
+    AgeName{Age::eager, "eager",
+            "For old regression seeds: run without deferred segment writes or late idle watermarks"},
     AgeName{Age::forced, "forced", "Lose the disks of a majority and recover with a forced start"},
     AgeName{Age::upgraded, "upgraded",
             "Start nodes on an earlier release, then upgrade and downgrade them one by one"},
