@@ -43,6 +43,17 @@ def files(directory: Path, sizes: list[int]) -> tuple[list[Path], list[str]]:
 
 
 @test(timeout=240)
+def followers_with_the_smallest_ring_accept_messages_around_the_frame_size(context: Context) -> None:
+    small = "[tuning.wal]\ndepth = 1\n[tuning.memory]\nframe_arena_bytes = '4MiB'\n"
+    cluster = Cluster(context, tuning=STEADY + small).start()
+    cluster.create_topic("long", 1, {"max.message.bytes": str(LIMIT)})
+    paths, digests = files(context.dir, [10, MIB // 2, MIB, MIB + 60_000, MIB + 100_000] * 2)
+    for path in paths:
+        send(cluster.bootstrap, "long", path)
+    check_equal(receive(cluster.bootstrap, "long"), digests, "the messages")
+
+
+@test(timeout=240)
 def a_message_of_32_mib_reaches_all_nodes(context: Context) -> None:
     cluster = Cluster(context, tuning=STEADY).start()
     cluster.create_topic("long", 1, {"max.message.bytes": str(LIMIT)})
