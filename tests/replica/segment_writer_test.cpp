@@ -196,6 +196,15 @@ TEST_F(SegmentWriterTest, a_deferred_backlog_that_grows_overtakes_the_others) {
   EXPECT_TRUE(two_.log->append_in_progress());
 }
 
+TEST_F(SegmentWriterTest, a_grown_backlog_with_the_oldest_frame_goes_before_deferred_ones_that_are_due) {
+  produce(one_);
+  produce(two_);
+  EXPECT_EQ(defer_at(kLongEnough), 0u);
+  for (int i = 0; i < 4; ++i) produce(one_, 20'000);
+  EXPECT_EQ(defer_at(now_ + 30 * kSecond), 1u);
+  EXPECT_TRUE(one_.log->append_in_progress());
+}
+
 TEST_F(SegmentWriterTest, deferred_backlogs_are_written_before_the_ring_reaches_its_threshold) {
   produce(one_);
   while (ring_.unsettled_percent() < 65) append(two_);

@@ -101,8 +101,11 @@ std::uint32_t SegmentWriter::do_work(Nanos now, Pace pace) {
   const std::uint64_t needed = pace == Pace::urgent ? kWritesMax : writes_for_ring_space();
   const std::uint64_t writes_max = std::max(needed, std::uint64_t{1});
   std::uint32_t begun = 0;
-  // Deferred backlogs go first, because they hold the oldest frames.
-  if (needed > 0 || deferred_is_due(pace)) begun += write_from(deferred_, writes_max);
+  // Deferred backlogs go first, unless a backlog that has outgrown its deferral holds an older frame.
+  const bool overtaken = !waiting_.empty() && !deferred_.empty() &&
+                         waiting_.front().first < deferred_.front().first &&
+                         now - waiting_.front().waiting_since >= kWriteAfter;
+  if (!overtaken && (needed > 0 || deferred_is_due(pace))) begun += write_from(deferred_, writes_max);
   if (needed > 0 || (!waiting_.empty() && now - waiting_.front().waiting_since >= kWriteAfter))
     begun += write_from(waiting_, writes_max);
   return begun;
@@ -113,7 +116,11 @@ void SegmentWriter::defer_small_backlogs() {
          is_deferrable(waiting_.front())) {
     SegmentBacklog& backlog = waiting_.pop_front();
     backlog.deferred = true;
-    deferred_.push_back(backlog);
+    // The remainder of a partly written backlog keeps its place.
+    if (!deferred_.empty() && backlog.waiting_since < deferred_.front().waiting_since)
+      deferred_.push_front(backlog);
+    else
+      deferred_.push_back(backlog);
   }
 }
 
