@@ -58,6 +58,26 @@ Task<Outcome<void>> ask_leaders(Kafka& kafka, const std::string& topic, std::int
   co_return Outcome<void>();
 }
 
+using FoundByAge = std::map<PartitionRef, std::vector<client::GrowthEstimate::Found>>;
+
+// Once a lookup returns a partition's first record, all older ages have the same result. Completes the
+// results of such partitions and removes them from `led`.
+void skip_older_ages(const Sizes& sizes, std::size_t ages_asked, FoundByAge& found, Partitions& led) {
+  static_assert(std::ranges::is_sorted(client::GrowthEstimate::kAgesMs));
+  for (auto& topic : led) {
+    std::erase_if(topic.second, [&](std::int32_t index) {
+      const auto size = sizes.find({topic.first, index});
+      if (size == sizes.end()) return true;
+      auto& results = found[size->first];
+      if (results.size() != ages_asked || results.back().offset != size->second.first) return false;
+      const auto first = results.back();
+      results.resize(client::GrowthEstimate::kAgesMs.size(), first);
+      return true;
+    });
+  }
+  std::erase_if(led, [](const auto& topic) { return topic.second.empty(); });
+}
+
 }  // namespace
 
 Task<Outcome<std::map<PartitionRef, std::int64_t>>> offsets_at(Kafka& kafka, const std::string& topic,
@@ -126,13 +146,15 @@ Task<Outcome<std::map<std::string, TopicGrowth>>> growth_of(Kafka& kafka,
     }
   }
   const std::int64_t now = wall_ms();
-  std::map<PartitionRef, std::vector<GrowthEstimate::Found>> found;
+  FoundByAge found;
   const TakeFound take = [&](const PartitionRef& spot, const auto& one) {
     found[spot].push_back({one.offset, one.timestamp});
   };
-  for (const auto& [address, led] : by_leader) {
-    for (const std::int64_t age : GrowthEstimate::kAgesMs)
-      co_await ask_offsets(kafka, address, led, now - age, take);
+  for (auto& [address, led] : by_leader) {
+    for (std::size_t age = 0; age < GrowthEstimate::kAgesMs.size() && !led.empty(); ++age) {
+      co_await ask_offsets(kafka, address, led, now - GrowthEstimate::kAgesMs[age], take);
+      skip_older_ages(sizes, age + 1, found, led);
+    }
   }
   std::map<std::string, TopicGrowth> estimates;
   std::set<std::string> incomplete;

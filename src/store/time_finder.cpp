@@ -10,6 +10,10 @@ namespace {
 
 // The maximum size of a record's length, attributes, timestamp delta and offset delta.
 constexpr std::size_t kRecordPrefixBytesMax = 5 + 1 + 10 + 5;
+// A match is usually close to its index entry, so a search reads little at a time, whatever its buffer's
+// size.
+constexpr std::uint64_t kFirstSearchBytes = 32 * kKiB;
+constexpr std::uint64_t kLaterSearchBytes = 128 * kKiB;
 
 struct RecordPrefix {
   std::uint64_t bytes = 0;  // the whole record
@@ -70,23 +74,24 @@ void TimeFinder::enter(TimeOp& op, Offset from) {
   state.file.ready = [](detail::FileWaiter& waiter, Errc error, int os_error) {
     auto& time = *static_cast<TimeOp*>(waiter.context);
     TimeFinder& self = *time.finder;
-    if (error == Errc::ok) return self.submit(time);
+    if (error == Errc::ok) return self.submit(time, kFirstSearchBytes);
     const Errc reported = self.log_.files.open_error(*time.state.segment, error, os_error, false);
     self.log_.remover.leave(*time.state.segment);
     self.log_.operations.end(time, reported);
   };
-  if (log_.files.resources.files().acquire(segment.file, state.file)) submit(op);
+  if (log_.files.resources.files().acquire(segment.file, state.file)) submit(op, kFirstSearchBytes);
 }
 
 // Reads on from state.position: a batch, or a record in the middle of one.
-void TimeFinder::submit(TimeOp& op) {
+void TimeFinder::submit(TimeOp& op, std::uint64_t bytes) {
+  op.batch = {};
   detail::OpState& state = op.state;
   state.disk = io::DiskOp{};
   state.disk.kind = io::DiskOp::Kind::read;
   state.disk.file = state.segment->file.handle;
   state.disk.offset = state.position;
-  state.disk.buffer =
-      op.scratch.first(std::min<std::uint64_t>(op.scratch.size(), state.segment->bytes - state.position));
+  state.disk.buffer = op.scratch.first(
+      std::min<std::uint64_t>({bytes, op.scratch.size(), state.segment->bytes - state.position}));
   state.disk.context = &op;
   state.disk.done = [](io::DiskOp& disk) {
     auto& time = *static_cast<TimeOp*>(disk.context);
@@ -124,12 +129,12 @@ void TimeFinder::arrived(TimeOp& op) {
                         "no whole record batch with the expected offset and checksum");
     return end(Errc::corruption);
   }
-  ESC_ASSERT(at > 0);  // progress
+  // If the walk stopped at a batch that may match, the next read covers exactly that batch.
+  const bool at_batch = walk == Walk::more && op.batch_end == 0 && bytes.size() - at >= kBatchHeaderBytes;
+  ESC_ASSERT(at > 0 || at_batch);  // progress
   state.position += at;
-  if (state.position < segment.bytes) {
-    submit(op);
-    return;
-  }
+  if (state.position < segment.bytes)
+    return submit(op, at_batch ? load_batch_header(&bytes[at]).bytes : kLaterSearchBytes);
   const Offset from = std::max(segment.next, op.from);
   log_.files.resources.files().release(segment.file);
   log_.remover.leave(segment);
@@ -150,9 +155,11 @@ TimeFinder::Walk TimeFinder::walk_batch(TimeOp& op, ByteView bytes, std::uint64_
     state.expected = behind;
     return Walk::next;
   }
-  if (header.bytes > left && at > 0) return Walk::more;  // reread from the start of this batch
+  if (header.bytes > left && header.bytes <= op.scratch.size()) return Walk::more;
   // Skip the CRC check for a batch larger than the buffer. The search returns only an offset, not the bytes.
-  if (header.bytes <= left && !crc_matches(header, bytes.subspan(at, header.bytes))) return Walk::damaged;
+  op.batch = header.bytes <= left ? bytes.subspan(at, header.bytes) : ByteView();
+  if (!op.batch.empty() && !crc_matches(header, op.batch)) return Walk::damaged;
+  if (!state.segment->epoch_plausible(header.leader_epoch)) return Walk::damaged;
   const bool compressed = (header.attributes & wire::kAttributeCodecMask) != 0;
   const bool log_append_time = (header.attributes & wire::kAttributeLogAppendTime) != 0;
   if (compressed || log_append_time) {

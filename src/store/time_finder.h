@@ -15,7 +15,7 @@ class TimeFinder {
  private:
   enum class Walk : std::uint8_t { next, more, found, damaged };
   void enter(TimeOp& op, Offset from);
-  void submit(TimeOp& op);
+  void submit(TimeOp& op, std::uint64_t bytes);
   void arrived(TimeOp& op);
   [[nodiscard]] Walk walk_batch(TimeOp& op, ByteView bytes, std::uint64_t& at);
   [[nodiscard]] Walk walk_records(TimeOp& op, ByteView bytes, std::uint64_t& at);

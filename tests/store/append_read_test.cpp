@@ -637,6 +637,23 @@ TEST_F(DirectReadTest, a_batch_that_fills_the_buffer_is_read_once) {
   EXPECT_LT(bytes, log_->bytes() + 5 * kBlockBytes);
 }
 
+TEST_F(DirectReadTest, a_search_by_time_reads_little_more_than_the_matching_batch) {
+  fill(60, 1, 50'000);
+  std::uint64_t bytes = 0;
+  disk_.fault = [&](const io::DiskOp& op) {
+    bytes += op.kind == io::DiskOp::Kind::read ? op.buffer.size() : 0;
+    return 0;
+  };
+  std::vector<std::byte> scratch(2 * kMiB);
+  TimeOp op;
+  op.timestamp = batches_[5].timestamps.front();
+  op.scratch = scratch;
+  EXPECT_EQ(finish(disk_, op, [&] { log_->find_time(op); }), Errc::ok);
+  disk_.fault = nullptr;
+  EXPECT_TRUE(std::ranges::equal(op.batch, batches_[5].bytes));
+  EXPECT_LT(bytes, 256 * kKiB);
+}
+
 TEST_F(DirectReadTest, readable_bytes_includes_the_space_for_alignment) {
   fill(100, 1, 1'000);
   ASSERT_EQ(sync(), Errc::ok);

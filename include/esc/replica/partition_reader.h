@@ -57,7 +57,6 @@ struct TimeLookup {
   RaftGroupState* group = nullptr;
   Partition* partition = nullptr;
   store::TimeOp search;
-  store::ReadOp file;
 };
 
 class PartitionReader {

@@ -152,7 +152,7 @@ struct ReadOp {
   ReadOp* next = nullptr;
 };
 
-// The minimum size of TimeOp::scratch. The recommended size is 64 KiB.
+// The minimum size of TimeOp::scratch.
 inline constexpr std::size_t kTimeScratchBytesMin = 4 * kKiB;
 
 struct TimeOp {
@@ -167,6 +167,7 @@ struct TimeOp {
   // belong to a record that has been deleted.
   Offset offset{-1};
   WallMs found_timestamp = -1;
+  ByteView batch;  // the verified batch with the match, or empty if it is larger than `scratch`
   // The implementation uses the remaining fields while the operation is in flight.
   detail::OpState state{};
   TimeFinder* finder = nullptr;

@@ -62,18 +62,6 @@ void find_time_in_memory(TimeLookup& op) {
   }
 }
 
-// Searches the batch that the time index pointed to. Keeps the index's result if the batch is too large for
-// the buffer or has been deleted.
-void on_timed_batch_read(store::ReadOp& file, Errc code) {
-  auto& op = *static_cast<TimeLookup*>(file.context);
-  if (op.partition->deleted()) return finish_time_lookup(op, Errc::not_found);
-  if (code == Errc::corruption || code == Errc::io_error) return finish_time_lookup(op, code);
-  const auto batch = wire::BatchView::parse(file.bytes);
-  if (code == Errc::ok && batch && !find_time_in_batch(op, *batch, op.search.from))
-    return find_time_in_files(op, Offset(batch->next_offset()));
-  finish_time_lookup(op, Errc::ok);
-}
-
 void on_time_found(store::TimeOp& search, Errc code) {
   auto& op = *static_cast<TimeLookup*>(search.context);
   if (op.partition->deleted()) return finish_time_lookup(op, Errc::not_found);
@@ -84,19 +72,18 @@ void on_time_found(store::TimeOp& search, Errc code) {
   }
   op.found = {search.offset, search.found_timestamp,
               static_cast<std::int32_t>(op.group->log.core().term().value())};
-  op.file = store::ReadOp{};
-  op.file.offset = search.offset;
-  op.file.buffer = op.scratch.first(op.scratch.size() / 2);
-  op.file.context = &op;
-  op.file.done = &on_timed_batch_read;
-  op.partition->log().read(op.file);
+  // The store does not decompress records. Its result stays if the batch is too large for the buffer.
+  const auto batch = wire::BatchView::parse(search.batch);
+  if (batch && !find_time_in_batch(op, *batch, search.from))
+    return find_time_in_files(op, Offset(batch->next_offset()));
+  finish_time_lookup(op, Errc::ok);
 }
 
 void find_time_in_files(TimeLookup& op, Offset from) {
   op.search = store::TimeOp{};
   op.search.timestamp = op.timestamp;
   op.search.from = from;
-  op.search.scratch = op.scratch;
+  op.search.scratch = op.scratch.first(op.scratch.size() / 2);
   op.search.context = &op;
   op.search.done = &on_time_found;
   op.partition->log().find_time(op.search);
