@@ -120,8 +120,9 @@ bool RaftGroup::stopped() const {
     return false;
   if (parts.peers != nullptr && !parts.peers->stopped()) return false;
   if (parts.membership != nullptr && !parts.membership->idle()) return false;
-  if (!parts.context.shutting_down || parts.ring.has_queued() || !parts.log.wal().idle() ||
-      parts.segments.writing() || !parts.checkpointer.idle())
+  // Frames that do not fit in the WAL were never acknowledged, so the replica may stop without them.
+  if (!parts.context.shutting_down || (parts.ring.has_queued() && !parts.log.disk_is_short()) ||
+      !parts.log.wal().idle() || parts.segments.writing() || !parts.checkpointer.idle())
     return false;
   // Data that did not fit on the full disk is still in the WAL, and the next start replays it.
   if (parts.segments.disk_full() || parts.checkpointer.disk_full()) return true;

@@ -341,9 +341,10 @@ void LogFile::finish(Slot& slot, Errc result) {
   ESC_UNREACHABLE("a frame without a kind");
 }
 
+// Followers use their WALs at slightly different rates, so the leader must stop well before the end.
 Space LogFile::space() const {
   const Segment& active = live_.back();
-  const bool short_of_room = waiting_bytes_ > 0 || active.room() < active.bytes / 4;
+  const bool short_of_room = waiting_bytes_ > 0 || active.room() < active.bytes / 2;
   return pool_.starved() && short_of_room ? Space::low : Space::ok;
 }
 

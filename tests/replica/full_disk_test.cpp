@@ -78,5 +78,17 @@ TEST_F(FullDisks, a_node_ends_in_order) {
       5 * kSecond));
 }
 
+TEST_F(FullDisks, a_follower_stops_although_its_wal_has_no_room_for_received_entries) {
+  ClusterNode& follower = *world_.nodes[world_.nodes[0].get() == world_.leader() ? 1 : 0];
+  limit(follower, 0);
+  for (int i = 0; i < 200; ++i) {
+    (void)append_record(*world_.leader(), 2000);
+    world_.run_for(20 * kMillisecond);
+  }
+  ASSERT_TRUE(follower.group->ring().has_queued());
+  follower.group->begin_shutdown();
+  EXPECT_TRUE(world_.run_until([&] { return follower.group->stopped(); }, 5 * kSecond));
+}
+
 }  // namespace
 }  // namespace esc::replica::test

@@ -94,7 +94,8 @@ bool Checkpointer::due(Nanos now) {
   if (!idle() || now < retry_at_ || parts_.context.recovering || target() < covered_) return false;
   if (target() == covered_ && !files_changed_) return false;
   if (parts_.context.shutting_down)
-    return !parts_.ring.has_queued() && parts_.log.wal().in_flight() == 0 && parts_.segments.idle();
+    return (!parts_.ring.has_queued() || parts_.log.disk_is_short()) && parts_.log.wal().in_flight() == 0 &&
+           parts_.segments.idle();
   if (deferred(now)) return false;
   const bool voided = covered_ < void_before() && target() >= void_before();
   return voided || now - last_ >= parts_.context.options.checkpoint_interval ||
