@@ -183,7 +183,7 @@ void Appender::written() {
   log_.files.resources.files().keep(*file_, true);
   log_.files.resources.files().release(*file_);
   extent_.bytes += stride_bytes_;
-  if (!segment_->file.kept) segment_->write_back_bytes = extent_.bytes;  // the file has no dirty pages
+  if (file_->direct) segment_->write_back_bytes = extent_.bytes;  // the write left no dirty pages
   cursor_ += stride_;
   remember_tail();
   next();
