@@ -31,6 +31,14 @@ std::optional<std::uint32_t> checksum_of(const replica::FrameRing& ring, Index i
   return crc32c(ByteView(entry.data, entry.bytes));
 }
 
+// Returns true if Raft counts an entry as durable although the write of its frame has not completed.
+bool counts_unwritten_entry(const replica::RaftGroup& group) {
+  const Index durable = group.core().durable_index();
+  const replica::FrameRing& ring = group.ring();
+  return durable > group.core().log().snapshot_index() && ring.holds(durable) &&
+         ring.frame(ring.slice(durable, durable).frame).state != replica::FrameState::durable;
+}
+
 // Returns true if the WAL has released a batch whose segment write has not begun.
 bool released_unwritten_batch(const replica::RaftGroup& group) {
   return std::ranges::any_of(group.partitions(), [&](replica::Partition* partition) {
@@ -470,6 +478,9 @@ void Host::observe_group(replica::RaftGroup& group) {
   if (view.snapshot != seen.view.snapshot && released_unwritten_batch(group))
     world_.model.fail(fmt::format("{}: a checkpoint of Raft group {} covers an unwritten batch", name_,
                                   group.id().value()));
+  if (counts_unwritten_entry(group))
+    world_.model.fail(
+        fmt::format("{}: Raft group {} counts an unwritten entry as durable", name_, group.id().value()));
   seen.view = view;
   if (core.is_leader()) world_.model.leader(group.id(), core.term(), node(), boots_);
   if (world_.scenario.drops_forbidden && group.stats().appends_dropped > 0)
