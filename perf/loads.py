@@ -26,7 +26,7 @@ CYCLES_TIMEOUT_S = 300
 HEARTBEAT_BYTES_MAX = 50_000  # an idle cluster sends less than this in POLL_S
 SAMPLED_PARTITIONS = 100
 BACKLOG_RECORDS_PER_S = 250_000  # --duration scales the backlog: 1 GB for 4 s
-DIRECT_WRITES = "esc_log_write_seconds_count"
+WAL_WRITES = "esc_log_write_seconds_count"
 TOPIC_NUMBERS = itertools.count(1)
 
 
@@ -141,10 +141,13 @@ def drain_backlog(partitions: int, arguments: Sequence[str], servers: Servers, t
 
 def wait_until_zeroed(servers: Servers) -> None:
     """Fresh nodes zero their spare WAL segments in the background, which would add to the counts of a light load."""
+    def written() -> int:
+        return sum(proc_field(node.process.pid, "io", "write_bytes") for node in servers.nodes)
+
     def quiet() -> bool:
-        before = total(servers, DIRECT_WRITES)
+        before = written()
         time.sleep(5 * POLL_S)
-        return total(servers, DIRECT_WRITES) == before
+        return written() == before
 
     wait_for(quiet, "the nodes to stop writing")
 
@@ -168,11 +171,11 @@ def count_flushes(servers: Servers, tls: bool) -> Metrics:
         bench = Bench(servers, topic, tls)
         bench.run("produce", load, TOPIC_WARM_UP_S)
         wait_until_zeroed(servers)
-        writes, flushes, usage = total(servers, DIRECT_WRITES), device_flushes(servers.directory), Usage(servers)
+        writes, flushes, usage = total(servers, WAL_WRITES), device_flushes(servers.directory), Usage(servers)
         metrics = bench.run("produce", load, servers.options.duration)
         metrics |= usage.per(metrics["acked_events"])
         copies = metrics["acked_events"] * len(servers.nodes)
-        metrics["wal_flushes_per_record"] = (total(servers, DIRECT_WRITES) - writes) / copies
+        metrics["wal_flushes_per_record"] = (total(servers, WAL_WRITES) - writes) / copies
         if flushes is not None and (after := device_flushes(servers.directory)) is not None:
             metrics["device_flushes_per_record"] = (after - flushes) / copies
     return metrics

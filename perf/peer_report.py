@@ -117,7 +117,7 @@ def panel(comparison: Comparison, top: int) -> list[str]:
     if comparison.rate:
         metric, title = "e2e_p99_us", f"End-to-end p99 latency at {comparison.rate:,} records/s (lower is better)"
     else:
-        metric, title = "events_per_s", "Maximum records/s (higher is better)"
+        metric, title = "consumed_events_per_s", "Maximum records/s, end to end (higher is better)"
     values = {name: comparison.median(name, metric) for name in comparison.systems() if not comparison.problem(name)}
     parts = [text(16, top, title, "title")]
     for row, name in enumerate(comparison.systems(), 1):
