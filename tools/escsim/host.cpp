@@ -34,9 +34,8 @@ std::optional<std::uint32_t> checksum_of(const replica::FrameRing& ring, Index i
 // Returns true if Raft counts an entry as durable although the write of its frame has not completed.
 bool counts_unwritten_entry(const replica::RaftGroup& group) {
   const Index durable = group.core().durable_index();
-  const replica::FrameRing& ring = group.ring();
-  return durable > group.core().log().snapshot_index() && ring.holds(durable) &&
-         ring.frame(ring.slice(durable, durable).frame).state != replica::FrameState::durable;
+  return durable > group.core().log().snapshot_index() && durable >= group.wal().first_available() &&
+         !group.wal().has(durable);
 }
 
 // Returns true if the WAL has released a batch whose segment write has not begun.
