@@ -162,7 +162,13 @@ std::uint32_t ReplicatedLog::do_disk_work(Nanos now) {
   wal_->set_replicated(core_->configuration().voters.size() >= 3);
   // During shutdown, prepare a WAL segment only if writes are waiting for it.
   const bool needed = !context_.shutting_down || writing();
-  const std::uint32_t work = needed ? wal_->do_work(now) : 0;
+  // An idle WAL takes a waiting frame first. The frame makes a separate watermark write unnecessary.
+  std::uint32_t work = 0;
+  if (core_->is_leader() && ring_.has_open() && wal_->in_flight() == 0) {
+    tick(now);
+    work = submit(now);
+  }
+  if (needed) work += wal_->do_work(now);
   if (wal_->failed()) {  // fatal, because no write can be acknowledged without a new segment
     context_.fail("preparing a segment of the write-ahead log in " + context_.options.wal.directory +
                   " failed; " + std::string(wal::remedy(wal_->failure())));
