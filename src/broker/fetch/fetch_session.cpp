@@ -223,8 +223,12 @@ FetchSessions::FetchSessions(CoreContext& context, obs::Scope& metrics)
 
 // All cores have stopped at this point, so no partition uses a waiter.
 FetchSessions::~FetchSessions() {
-  while (!by_use_.empty()) const std::unique_ptr<FetchSession> owned(&by_use_.pop_front());
-  while (!closing_.empty()) const std::unique_ptr<SessionWatch> owned(&closing_.pop_front());
+  const auto destroy = []<class T>(T& element) {
+    static_cast<ListNode<T>&>(element).unlink();
+    const std::unique_ptr<T> owned(&element);
+  };
+  by_use_.for_each(destroy);
+  closing_.for_each(destroy);
 }
 
 void FetchSessions::count(std::int64_t more) {
@@ -284,13 +288,18 @@ bool FetchSessions::update(FetchSession& session, const wire::FetchRequest& requ
 bool FetchSessions::make_room(const FetchSession& session, std::size_t bytes) {
   const std::size_t bytes_max = context_.options().fetch_session_bytes;
   if (session.bytes() + bytes > bytes_max / kShareOfOne) return false;
-  while (bytes_ + bytes > bytes_max) {
-    FetchSession& oldest = by_use_.front();
-    if (&oldest == &session || context_.env().clock.now() - oldest.used_at < kSilenceMax) return false;
-    evictions_.add();
-    close(oldest);
+  const auto must_evict = [&](const FetchSession& other) {
+    return bytes_ + bytes > bytes_max && &other != &session &&
+           context_.env().clock.now() - other.used_at >= kSilenceMax;
+  };
+  if (must_evict(by_use_.front())) {
+    by_use_.for_each([&](FetchSession& other) {
+      if (!must_evict(other)) return;
+      evictions_.add();
+      close(other);
+    });
   }
-  return true;
+  return bytes_ + bytes <= bytes_max;
 }
 
 bool FetchSessions::revalidate(FetchSession& session, replica::Readers reader) {
