@@ -1,4 +1,5 @@
 // The requests with which NetEngine sends, and what it does with their results.
+#include <liburing.h>
 #include <linux/tcp.h>
 
 #include "fixtures.h"
