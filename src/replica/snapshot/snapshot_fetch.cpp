@@ -71,7 +71,10 @@ void SnapshotFetch::request(std::uint16_t kind) {
 }
 
 std::uint32_t SnapshotFetch::do_work(Nanos now) {
-  if (waiting_ && now - asked_at_ > kAskAgainAfter) waiting_ = false;
+  if (waiting_ && now - asked_at_ > kAskAgainAfter) {
+    waiting_ = false;
+    state_.clear();  // a new leader cannot continue the checkpoint of the previous one
+  }
   switch (phase_) {
     case Phase::state:
       if (waiting_ || now < not_before_) return 0;
