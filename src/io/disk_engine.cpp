@@ -21,7 +21,6 @@ namespace {
 // One request's length field has 32 bits and the kernel caps transfers below 2 GiB; larger buffers
 // are continued.
 constexpr std::uint64_t kTransferMax = kGiB;
-constexpr std::uint32_t kSectorBytes = 512;
 constexpr int kUncachedWrite = 0x80;   // RWF_DONTCACHE, Linux 6.14; unknown to the C library
 constexpr unsigned kOpFtruncate = 55;  // IORING_OP_FTRUNCATE, Linux 6.9; unknown to liburing 2.3
 
