@@ -43,7 +43,7 @@ void RaftGroupParts::fail(const std::string& what) {
   leading = false;
   context.owner.on_failed(context.options.id, what);
   waiters.fail(Errc::io_error);
-  for (Partition* partition : partitions.list()) partition->notify(0, Errc::io_error);
+  partitions.fail_waiters(Errc::io_error);
 }
 
 void RaftGroupParts::report_damage(std::string_view what) {
@@ -60,7 +60,7 @@ void RaftGroupParts::leave_damaged(const std::string& what) {
   leading = false;
   context.owner.on_damaged(context.options.id, what);
   waiters.fail(Errc::io_error);
-  for (Partition* partition : partitions.list()) partition->notify(0, Errc::io_error);
+  partitions.fail_waiters(Errc::io_error);
 }
 
 void RaftGroupParts::send(const raft::Message& message) {

@@ -51,6 +51,10 @@ void PartitionSet::remove(PartitionId id, Index at) {
   graves_.back()->deleted_at = at;
 }
 
+void PartitionSet::fail_waiters(Errc code) {
+  for (Partition* partition : list_) partition->notify(0, code);
+}
+
 void PartitionSet::destroy_deleted(Index checkpointed) {
   for (std::size_t i = 0; i < graves_.size();) {
     DeletedPartition& grave = *graves_[i];

@@ -48,6 +48,8 @@ class PartitionSet {
   Partition& create(const PartitionIdentity& identity);
   // Deletes the partition. Its files are removed once a checkpoint covers index `at`.
   void remove(PartitionId id, Index at);
+  // Reports the error to the fetch waiters of all partitions, and unregisters them.
+  void fail_waiters(Errc code);
 
   // Call pin() before a file read and unpin() after it. No partition is destroyed while any read is in
   // flight.
