@@ -152,8 +152,9 @@ struct Waiting : CommitWaiter {
 };
 
 struct ClusterWorld {
-  explicit ClusterWorld(std::uint32_t size, std::uint64_t seed = 1)
-      : network(clock, Prng(seed).fork(99), {}) {
+  explicit ClusterWorld(std::uint32_t size, std::uint64_t seed = 1,
+                        const sim::NetworkOptions& network_options = {})
+      : network(clock, Prng(seed).fork(99), network_options) {
     for (std::uint32_t id = 1; id <= size; ++id)
       nodes.push_back(std::make_unique<ClusterNode>(clock, network, id, size, seed));
     for (std::uint32_t id = 1; id <= size; ++id) network.boot(id);  // the machines run: who dials is refused
@@ -227,6 +228,7 @@ struct ClusterWorld {
 
 // One partition, for records that fill the logs.
 inline constexpr PartitionId kLogged{1};
+inline constexpr std::byte kValueByte{7};  // fills the values of append_record()
 
 inline void create_partition(ClusterWorld& world, std::uint64_t segment_bytes = 64 * kKiB) {
   ASSERT_TRUE(world.leader()->group->create_partition(
@@ -243,7 +245,7 @@ inline std::expected<Appended, Errc> append_record(ClusterNode& at, std::size_t 
                                                    const wire::BatchOptions& options = {}) {
   std::vector<std::byte> buffer(bytes + 256);
   wire::BatchBuilder builder(buffer, options);
-  const std::vector<std::byte> value(bytes, std::byte{7});
+  const std::vector<std::byte> value(bytes, kValueByte);
   EXPECT_TRUE(builder.append(1, {}, wire::NullableBytes(ByteView(value))));
   return at.group->append_batch(*at.group->find(kLogged), builder.finish());
 }
