@@ -26,7 +26,8 @@ esctl_sources += files(
   'esctl/wal_verdict.cpp')
 
 escsim_library_sources = files(
-  'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/retention_producer.cpp', 'escsim/event_producer.cpp', 'escsim/seed_runner.cpp', 'escsim/faults.cpp',
+  'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/consumer_session.cpp',
+  'escsim/retention_producer.cpp', 'escsim/event_producer.cpp', 'escsim/seed_runner.cpp', 'escsim/faults.cpp',
   'escsim/committed_reader.cpp', 'escsim/forced_start.cpp', 'escsim/jobs.cpp', 'escsim/ledger.cpp', 'escsim/mover.cpp',
   'escsim/transactional_calls.cpp',
   'escsim/group_member.cpp', 'escsim/growth.cpp', 'escsim/authenticating_producer.cpp', 'escsim/host.cpp', 'escsim/idempotent_producer.cpp', 'escsim/compacted_producer.cpp', 'escsim/lag_watcher.cpp',

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "consumer_session.h"
 #include "esc/base/prng.h"
 #include "esc/client/link.h"
 #include "esc/client/reply.h"
@@ -256,8 +257,10 @@ class Consumer final : public Client {
     std::int32_t partition = 0;
     std::int64_t offset = 0;
     std::int32_t epoch = -1;
+    std::int64_t high_watermark = 0;  // the node's value when the request was sent
   };
   struct PendingRequest {
+    NodeId node;
     std::vector<Wanted> wanted;
     std::vector<Wanted> passing;  // of the topic that comes and goes
     bool passing_first = false;
@@ -269,6 +272,7 @@ class Consumer final : public Client {
   void wander();
   void ask(KafkaLink& link, PendingRequest question);
   void on_response(const PendingRequest& asked, const ByteView* body);
+  void take_all(const PendingRequest& asked, wire::Array<wire::FetchResponse::Topic> responses);
   void take(const PendingRequest& asked, const Wanted& wanted, const wire::FetchResponse::Partition& result);
   void take_passing(const Wanted& wanted, const wire::FetchResponse::Partition& result);
   void evaluate(const Wanted& wanted, const wire::FetchResponse::Partition& result);
@@ -277,6 +281,7 @@ class Consumer final : public Client {
   void on_offsets(const std::vector<Wanted>& asked, const ByteView* body);
   void evaluate_offset(const Wanted& asked, const wire::ListOffsetsResponse::Partition& result);
 
+  std::map<NodeId, ConsumerSession> sessions_;
   std::vector<std::int64_t> positions_;
   std::vector<std::int64_t> watermarks_;  // -1: not told yet
   std::vector<std::int64_t> reached_;     // the furthest of every round

@@ -71,13 +71,14 @@ Consumer::PendingRequest Consumer::choose(std::int32_t first) {
   const bool wide = world_.scenario.wide_requests;
   if (wide) wander();
   const bool all = wide && !prng_.chance(1, 6);
-  PendingRequest question{.elsewhere = wandering_ > 0, .round = round_};
+  const NodeId node(static_cast<std::uint32_t>(leader_of(first)));
+  PendingRequest question{.node = node, .elsewhere = wandering_ > 0, .round = round_};
   for (std::int32_t i = 0; i < (all ? count : 1); ++i) {
     const std::int32_t partition = (first + i) % count;
     if (i > 0 && !led_together(first, partition)) continue;
     const auto at = static_cast<std::size_t>(partition);
-    question.wanted.push_back(
-        {partition, question.elsewhere ? elsewhere_[at] : positions_[at], epoch_of(partition)});
+    question.wanted.push_back({partition, question.elsewhere ? elsewhere_[at] : positions_[at],
+                               epoch_of(partition), world_.model.high_watermark(node, partition)});
   }
   if (!wide || !world_.scenario.topic_changes || !prng_.chance(1, 4)) return question;
   question.passing_first = prng_.chance(1, 2);
@@ -109,6 +110,7 @@ void Consumer::ask(KafkaLink& link, PendingRequest question) {
   request.min_bytes = wide && prng_.chance(1, 4) ? limit() : 1;
   request.max_bytes = small ? limit() : kTotalBytes;
   request.topics = topics;
+  if (world_.scenario.fetch_sessions) sessions_[question.node].shorten(request);
   asking_ = true;
   link.call(request, kFetchVersion, kCallTimeout, [this, asked = std::move(question)](const ByteView* body) {
     asking_ = false;
@@ -119,15 +121,23 @@ void Consumer::ask(KafkaLink& link, PendingRequest question) {
 void Consumer::on_response(const PendingRequest& asked, const ByteView* body) {
   if (body == nullptr || asked.round != round_) return;
   const Reply<wire::FetchResponse> answer(*body, kFetchVersion);
+  if (!answer) return world_.model.fail(name_ + ": malformed Fetch response");
+  if (!world_.scenario.fetch_sessions) return take_all(asked, answer->responses);
+  if (answer->error_code == wire::ErrorCode::fetch_session_id_not_found) return;  // the connection is new
+  const auto full = sessions_[asked.node].complete(answer.message);
+  if (!full) return world_.model.fail(fmt::format("{}: a fetch session {}", name_, full.error().message));
+  take_all(asked, *full);
+}
+
+void Consumer::take_all(const PendingRequest& asked, wire::Array<TopicResponse> responses) {
   const std::size_t topics = asked.passing.empty() ? 1 : 2;
-  if (!answer || answer->responses.size() != topics)
-    return world_.model.fail(name_ + ": malformed Fetch response");
+  if (responses.size() != topics) return world_.model.fail(name_ + ": malformed Fetch response");
   bool data = false;
   bool behind = false;
   for (std::size_t t = 0; t < topics; ++t) {
     const bool passing = topics == 2 && (t == 0) == asked.passing_first;
     const std::vector<Wanted>& wanted = passing ? asked.passing : asked.wanted;
-    const TopicResponse& topic = answer->responses[t];
+    const TopicResponse& topic = responses[t];
     if (topic.topic != (passing ? kPassingTopic : kTopic) ||
         !std::ranges::equal(wanted, topic.partitions, {}, &Wanted::partition,
                             &wire::FetchResponse::Partition::partition_index))
@@ -169,6 +179,11 @@ void Consumer::take(const PendingRequest& asked, const Wanted& wanted,
     forget_leaders();
     next_ = loop_->now() + kErrorPause;
     return;
+  }
+  if (result.high_watermark < wanted.high_watermark) {
+    return world_.model.fail(
+        fmt::format("{}: partition {}: stale high watermark {}; node {} had {} before the request", name_,
+                    partition, result.high_watermark, asked.node.value(), wanted.high_watermark));
   }
   watermarks_[at] = result.high_watermark;
   wire::BatchIterator batches(result.records.bytes);

@@ -665,6 +665,7 @@ void Host::observe_partition(replica::RaftGroup& group, replica::Partition& part
     return;
   }
   const std::int32_t number = world_.model.number_of(partition.identity());
+  world_.model.set_high_watermark(node(), number, end.value());
   while (at < end) {
     if (!group.in_tail_cache(partition, at)) {
       // Recovered into the files already.

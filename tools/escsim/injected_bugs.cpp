@@ -346,6 +346,15 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      [](shard::ShardOptions& options) {
        options.broker.injected_bug = broker::InjectedBug::fetch_parts_overlap;
      }},
+    {.name = "session_misses_change",
+     .what = "a fetch session is not notified of changes to one partition",
+     .seeds = 30,
+     .apply =
+         [](shard::ShardOptions& options) {
+           options.broker.injected_bug = broker::InjectedBug::session_misses_change;
+         },
+     .sign = "stale high watermark",
+     .surround = [](Scenario& s) { s.fetch_sessions = true; }},
     {"sync_before_commit", "an assignment is handed out before it is committed", 150,
      [](shard::ShardOptions& options) {
        options.broker.groups_options.injected_bug = coord::InjectedBug::sync_before_commit;

@@ -176,6 +176,11 @@ void Model::acknowledged_event(std::int32_t partition, std::uint64_t number) {
   acknowledged_.emplace(number, found->second);
 }
 
+std::int64_t Model::high_watermark(NodeId node, std::int32_t partition) const {
+  const auto found = high_watermarks_.find({node, partition});
+  return found == high_watermarks_.end() ? 0 : found->second;
+}
+
 std::int64_t Model::first_at(std::int32_t partition, WallMs time) const {
   const auto known = partitions_.find(partition);
   if (known == partitions_.end()) return -1;

@@ -50,6 +50,11 @@ class Model {
   [[nodiscard]] bool is_complete(RaftGroupId group, Term last_term, Index last_index) const;
   // A committed batch, as it is stored and served.
   void committed_batch(std::int32_t partition, const wire::BatchView& batch, const std::string& who);
+  void set_high_watermark(NodeId node, std::int32_t partition, std::int64_t offset) {
+    high_watermarks_[{node, partition}] = offset;
+  }
+  // Returns the latest high watermark of the node's replica, or 0 if it has had none.
+  [[nodiscard]] std::int64_t high_watermark(NodeId node, std::int32_t partition) const;
 
   // --- what clients learn ---
   void producer_id(std::int64_t id, const std::string& who);
@@ -129,6 +134,7 @@ class Model {
   std::map<RaftGroupId, std::vector<Entry>> entries_;  // by index
   std::map<std::pair<RaftGroupId, NodeId>, std::map<Term, Index>> durable_;
   std::map<std::int32_t, Batches> partitions_;
+  std::map<std::pair<NodeId, std::int32_t>, std::int64_t> high_watermarks_;
   std::map<replica::TopicId, std::int32_t> passing_;  // the number of the topic's first partition
   std::map<PartitionId, replica::TopicId> owners_of_ids_;
   std::map<replica::TopicId, bool> created_;

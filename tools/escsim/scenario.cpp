@@ -222,6 +222,13 @@ void bound_work(Scenario& s, Prng prng) {
   s.chaos_time /= 2;
 }
 
+void choose_data_path(Scenario& s, const Prng& prng) {
+  if (Prng delays = prng.fork(53); delays.chance(1, 3))
+    s.idle_watermark_delay = delays.between(6, 200) * kMillisecond;
+  choose_segment_writes(s, prng.fork(52));
+  s.fetch_sessions = prng.fork(71).below(2) == 1;
+}
+
 }  // namespace
 
 Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
@@ -289,9 +296,7 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if (age == Age::forced || age == Age::fresh) return s;
   choose_surroundings(s, Prng(seed).fork(26));
   if (age != Age::lasting) choose_passing_time(s, Prng(seed).fork(27));
-  if (Prng delays = Prng(seed).fork(53); age == Age::newest && delays.chance(1, 3))
-    s.idle_watermark_delay = delays.between(6, 200) * kMillisecond;
-  if (age == Age::newest) choose_segment_writes(s, Prng(seed).fork(52));
+  if (age == Age::newest) choose_data_path(s, Prng(seed));
   if ((age == Age::newest || age == Age::eager) && Prng(seed).fork(29).chance(1, 3))
     add_transactions(s, seed);
   return s;
@@ -331,7 +336,7 @@ std::string Scenario::describe() const {
       "rot={} wall={} fuse={} replace={} down_max={} ambush=1/{}:{}ms operator={} renew={} topics={} "
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
-      "jobs={} rivals={} output={} output_ids={} output_compacted={}{}",
+      "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={}{}",
       nodes, cores, groups, partitions, producers, idempotent_producers, event_producers, group_members,
       lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay), segment_bytes,
       ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after), batch_events_max,
@@ -343,7 +348,7 @@ std::string Scenario::describe() const {
       rule_changes, ms(unreadable_every), wide_requests, ms(grows_after), ms(forced_after), upgrades, forgets,
       days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after), append_time,
       ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
-      output_compacted,
+      output_compacted, fetch_sessions,
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

@@ -54,7 +54,8 @@ struct Scenario {
   std::uint32_t batch_records_max = 4;
   std::uint32_t record_bytes_max = 600;
   Nanos think_max = 25 * kMillisecond;
-  bool wide_requests = false;  // for several partitions and topics, with epochs and limits of all sizes
+  bool wide_requests = false;   // for several partitions and topics, with epochs and limits of all sizes
+  bool fetch_sessions = false;  // consumers use incremental fetch sessions
 
   // Transactions.
   std::uint32_t jobs = 0;       // transactional ids
@@ -127,7 +128,7 @@ enum class Age : std::uint8_t {
   fresh,    // without data and clocks that go back, full clusters, topics that forget, and all below
   lasting,  // without events that expire, and copies of nodes that run
   direct,   // without transactions, and all below
-  eager,    // without deferred segment writes and late idle watermarks
+  eager,    // without deferred segment writes, fetch sessions and late idle watermarks
   newest,
   forced,          // with forced starts, in seeds of their own
   upgraded,        // with nodes of two releases, in seeds of their own
@@ -163,7 +164,8 @@ inline constexpr std::array kAges = {
         "For old regression seeds: like --direct, and without expiring records or copies of running nodes"},
     AgeName{Age::direct, "direct", "For old regression seeds: like --eager, and without transactions"},
     AgeName{Age::eager, "eager",
-            "For old regression seeds: run without deferred segment writes or late idle watermarks"},
+            "For old regression seeds: run without deferred segment writes, fetch sessions or late idle "
+            "watermarks"},
     AgeName{Age::forced, "forced", "Lose the disks of a majority and recover with a forced start"},
     AgeName{Age::upgraded, "upgraded",
             "Start nodes on an earlier release, then upgrade and downgrade them one by one"},

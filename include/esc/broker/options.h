@@ -38,6 +38,7 @@ enum class InjectedBug : std::uint8_t {
   deleted_partitions_stay,   // keeps the partitions of a deleted topic
   level_raised_early,        // raises the feature level without checking node support
   fetch_parts_overlap,       // overlaps the records of two partitions in a Fetch buffer
+  session_misses_change,     // does not notify a fetch session of changes to its first partition
   own_clock_decides,         // checks timestamps against the local clock alone
   last_change_forgotten,     // a deposed controller assumes that its last change failed
   lease_from_response,       // starts the authorization lease at the response, not at the request

@@ -71,6 +71,9 @@ void watch_item(CoreContext& context, const FetchCall& call, const FetchItem& it
   waiter.position = item.position();
   waiter.kind = call.reader;
   waiter.notify = &on_session_change;
+  if (context.options().injected_bug == InjectedBug::session_misses_change &&
+      &waiter == call.watch->waiters.data())
+    return;
   if (item.code == wire::ErrorCode::none && !waiter.linked()) reader_of(context, item).add_waiter(waiter);
 }
 
