@@ -25,7 +25,8 @@ constexpr std::string_view kNoLeader = "no leader";
 // Lets the nodes write canaries, each into the groups that it leads.
 class Asker {
  public:
-  Asker(Bootstrap nodes, Deadline deadline) : nodes_(std::move(nodes)), deadline_(deadline) {}
+  Asker(Bootstrap nodes, Deadline deadline, RaftGroupCount count)
+      : nodes_(std::move(nodes)), deadline_(deadline), count_(count) {}
 
   // One round over what has not committed yet. False: a node is of release 0.2.0 or older, and writes none.
   [[nodiscard]] bool ask(CanaryResult& result) {
@@ -63,8 +64,12 @@ class Asker {
     const wire::NodeStatusResponse& told = reply->message;
     if (told.error_code != wire::ErrorCode::none)
       return blame(result, fmt::format("node {}: {}", told.node_id, wire::to_string(told.error_code)));
-    return std::ranges::all_of(told.groups,
-                               [&](const auto& group) { return take(told.node_id, group, result); });
+    const bool writes = std::ranges::all_of(
+        told.groups, [&](const auto& group) { return take(told.node_id, group, result); });
+    reported_ = std::max({reported_, told.cluster_groups, static_cast<std::int32_t>(told.groups.size())});
+    if (count_ == RaftGroupCount::as_reported && reported_ > 0)
+      result.partitions.resize(static_cast<std::size_t>(reported_), {.failure = std::string(kNoLeader)});
+    return writes;
   }
 
   // False: the node has written nothing.
@@ -92,6 +97,8 @@ class Asker {
 
   Bootstrap nodes_;
   Deadline deadline_;
+  RaftGroupCount count_;
+  std::int32_t reported_ = 0;                  // the highest number of Raft groups that a node has reported
   std::map<std::string, Client> connections_;  // by address
 };
 
@@ -208,15 +215,16 @@ std::string CanaryResult::first_error() const {
   return {};
 }
 
-Result<CanaryResult> commit_canary(const Bootstrap& bootstrap, std::uint32_t groups, Deadline deadline) {
+Result<CanaryResult> commit_canary(const Bootstrap& bootstrap, std::uint32_t groups, Deadline deadline,
+                                   RaftGroupCount count) {
   CanaryResult result;
   result.partitions.resize(groups);
-  Asker nodes(bootstrap, deadline);
+  Asker nodes(bootstrap, deadline, count);
   while (nodes.ask(result)) {
     if (result.all() || Clock::now() + kCanaryPause >= deadline) return result;
     std::this_thread::sleep_for(kCanaryPause);
   }
-  return write_canaries(bootstrap, groups, deadline);
+  return write_canaries(bootstrap, static_cast<std::uint32_t>(result.partitions.size()), deadline);
 }
 
 }  // namespace esc::esctl

@@ -32,10 +32,16 @@ struct CanaryResult {
   [[nodiscard]] std::string first_error() const;
 };
 
+enum class RaftGroupCount : std::uint8_t {
+  as_given,
+  as_reported,  // the given number applies only until a node reports the cluster's number
+};
+
 // Retries until every Raft group has committed or the deadline passes. `bootstrap` must list all nodes.
 // Failed commits are reported in the result. With older nodes, the call fails if the topic cannot be found or
 // created.
 [[nodiscard]] Result<CanaryResult> commit_canary(const Bootstrap& bootstrap, std::uint32_t groups,
-                                                 Deadline deadline);
+                                                 Deadline deadline,
+                                                 RaftGroupCount count = RaftGroupCount::as_given);
 
 }  // namespace esc::esctl

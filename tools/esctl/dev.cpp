@@ -96,6 +96,11 @@ std::string nodes_text(const LocalCluster& cluster) {
   return table.text() + (console ? fmt::format("\nWeb console: {}\n", *console) : "");
 }
 
+Result<CanaryResult> commit_in_all_raft_groups(const LocalCluster& cluster, Deadline deadline) {
+  return commit_canary(cluster.admin_addresses(), cluster.default_raft_groups(), deadline,
+                       RaftGroupCount::as_reported);
+}
+
 // A majority commits; the last node may still be on its way.
 Status all_respond(const LocalCluster& cluster, Deadline deadline) {
   for (const std::string& address : cluster.admin_addresses()) {
@@ -112,9 +117,10 @@ Status start_all(const LocalCluster& cluster, Deadline deadline, Nodes& started)
   while (true) {
     if (const auto status = start_missing(cluster, started); !status) return status;
     const auto ready = wait_until_ready(cluster, deadline);
+    if (ready) return {};
     const bool own_end =
         std::ranges::any_of(started, [&](std::uint32_t node) { return !cluster.process(node); });
-    if (ready || ready.error().code != Errc::closed || own_end) return ready;
+    if (ready.error().code != Errc::closed || own_end) return std::unexpected(ready.error());
   }
 }
 
@@ -130,16 +136,16 @@ Result<LocalCluster> open_local_cluster(const std::string& directory) {
   return LocalCluster::open(*path);
 }
 
-Status wait_until_ready(const LocalCluster& cluster, Deadline deadline) {
+Result<std::size_t> wait_until_ready(const LocalCluster& cluster, Deadline deadline) {
   std::string failure = "no node has responded yet";
   while (Clock::now() < deadline) {
-    if (const auto running = cluster.check_running(); !running) return running;
+    if (const auto running = cluster.check_running(); !running) return std::unexpected(running.error());
     // Short, so that the end of a node is noticed; long enough for an election.
     const auto slice = std::min(deadline, Clock::now() + milliseconds(500));
-    const auto canary = commit_canary(cluster.admin_addresses(), cluster.groups(), slice);
+    const auto canary = commit_in_all_raft_groups(cluster, slice);
     if (canary && canary->all()) {
       const auto answered = all_respond(cluster, slice);
-      if (answered) return {};
+      if (answered) return canary->partitions.size();
       failure = answered.error().message;
       std::this_thread::sleep_for(milliseconds(5));
       continue;
@@ -229,7 +235,7 @@ Result<ExitCode> dev_status(const Options& options, const DevOptions& dev) {
   const std::uint32_t running = cluster->running();
   const auto deadline = std::min(options.deadline(), Clock::now() + milliseconds(2000));
   Result<CanaryResult> canary = fail(Errc::closed, "no node is running; start the cluster with esctl dev up");
-  if (running > 0) canary = commit_canary(cluster->admin_addresses(), cluster->groups(), deadline);
+  if (running > 0) canary = commit_in_all_raft_groups(*cluster, deadline);
   const bool commits = canary && canary->all();
   const Status answers = commits && running == cluster->nodes() ? all_respond(*cluster, deadline) : Status();
   const bool whole = running == cluster->nodes() && answers;
@@ -242,7 +248,8 @@ Result<ExitCode> dev_status(const Options& options, const DevOptions& dev) {
     Json json = Json::object();
     json.set("directory", cluster->directory()).set("bootstrap", bootstrap_of(*cluster));
     json.set("health", health_name(code)).set("trouble", failure.empty() ? Json() : Json(failure));
-    json.set("groups", cluster->groups()).set("groups_committing", canary ? canary->committed() : 0);
+    json.set("groups", canary ? canary->partitions.size() : cluster->default_raft_groups());
+    json.set("groups_committing", canary ? canary->committed() : 0);
     fmt::print("{}\n", json.set("nodes", nodes_json(*cluster)).text());
     return code;
   }

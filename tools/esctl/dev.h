@@ -30,8 +30,9 @@ struct DevOptions {
 
 // Opens the cluster in `directory`, or in the default directory if the argument is empty.
 [[nodiscard]] Result<LocalCluster> open_local_cluster(const std::string& directory);
-// Waits until every Raft group commits a test record. Fails with Errc::closed if a node exits.
-[[nodiscard]] Status wait_until_ready(const LocalCluster& cluster, Deadline deadline);
+// Waits until every Raft group commits a test record, and returns the number of Raft groups. Fails with
+// Errc::closed if a node exits.
+[[nodiscard]] Result<std::size_t> wait_until_ready(const LocalCluster& cluster, Deadline deadline);
 // Returns true if the Kafka listener of a ready cluster requires TLS or authentication.
 [[nodiscard]] bool rejects_plain_clients(const LocalCluster& cluster, Deadline deadline);
 

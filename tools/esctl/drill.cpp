@@ -55,8 +55,9 @@ struct Round {
 
 class Drill {
  public:
-  Drill(const LocalCluster& cluster, std::string topic) : cluster_(cluster), topic_(std::move(topic)) {
-    for (std::uint32_t group = 0; group < cluster.groups(); ++group) {
+  Drill(const LocalCluster& cluster, std::string topic, std::size_t raft_groups)
+      : cluster_(cluster), topic_(std::move(topic)) {
+    for (std::size_t group = 0; group < raft_groups; ++group) {
       writers_.push_back(
           std::make_unique<DrillWriter>(cluster.kafka_addresses(), topic_, static_cast<std::int32_t>(group)));
     }
@@ -212,8 +213,8 @@ Result<ExitCode> run_drill(const Options& options, const DrillOptions& drill) {
   if (cluster->nodes() < 3)
     return fail(Errc::invalid_argument,
                 "a failover drill needs at least three nodes. Create a cluster with esctl dev up --nodes 3");
-  if (const auto ready = wait_until_ready(*cluster, options.deadline()); !ready)
-    return std::unexpected(ready.error());
+  const auto raft_groups = wait_until_ready(*cluster, options.deadline());
+  if (!raft_groups) return std::unexpected(raft_groups.error());
   if (rejects_plain_clients(*cluster, options.deadline()))
     return fail(Errc::invalid_argument,
                 "a failover drill needs a cluster without TLS and authentication. Create one with esctl dev "
@@ -221,13 +222,13 @@ Result<ExitCode> run_drill(const Options& options, const DrillOptions& drill) {
   const auto stamp = std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1);
   DrillTopic topic(cluster->kafka_addresses(), fmt::format("esctl-drill-{}", stamp));
   const RequestedTopic requested{
-      .name = topic.name(), .partitions = static_cast<std::int32_t>(cluster->groups()), .configs = {}};
+      .name = topic.name(), .partitions = static_cast<std::int32_t>(*raft_groups), .configs = {}};
   const auto created = ensure_topic(cluster->kafka_addresses(), requested, options.deadline());
   if (!created) return std::unexpected(created.error());
 
   const bool talk = options.output == Output::table;
   Outcome outcome;
-  Drill run(*cluster, topic.name());
+  Drill run(*cluster, topic.name(), *raft_groups);
   if (const auto flows = run.load_flows(); !flows) return std::unexpected(flows.error());
   if (const auto done = run_rounds(drill, talk, run, outcome); !done) return std::unexpected(done.error());
   auto verdict = run.finish();

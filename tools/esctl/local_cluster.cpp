@@ -135,7 +135,7 @@ std::string LocalCluster::node_config(std::uint32_t node) const {
       "[tuning]\n"
       "cores = 1\n"
       "pin = \"off\"\n\n",
-      toml_quoted(data_path(node)), toml_quoted(settings_.profile), groups(), node);
+      toml_quoted(data_path(node)), toml_quoted(settings_.profile), default_raft_groups(), node);
   if (settings_.profile == "latency") text.insert(text.size() - 1, "idle = \"adaptive\"\n");
   text += fmt::format("[admin]\nlisten = \"127.0.0.1:{}\"\n\n", admin_port(node));
   if (nodes() == 1) return text + fmt::format("[kafka]\nlisten = \"{}\"\n", kafka_address(1));

@@ -39,7 +39,8 @@ class LocalCluster {
   [[nodiscard]] const std::string& directory() const { return directory_; }
   [[nodiscard]] const LocalClusterSettings& settings() const { return settings_; }
   [[nodiscard]] std::uint32_t nodes() const { return settings_.nodes; }  // numbered from 1
-  [[nodiscard]] std::uint32_t groups() const { return settings_.nodes; }
+  // Returns the number of Raft groups in the configuration files. The running cluster may have another.
+  [[nodiscard]] std::uint32_t default_raft_groups() const { return settings_.nodes; }
   [[nodiscard]] std::uint16_t kafka_port(std::uint32_t node) const;
   [[nodiscard]] std::uint16_t peer_port(std::uint32_t node) const;
   // Returns the HTTP port. With the default Kafka port 9092, node 1 uses 9644.

@@ -12,7 +12,7 @@ import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from harness.cases import check, check_equal, eventually, test
+from harness.cases import Context, check, check_equal, eventually, test
 from harness.disk import SmallDisk
 from harness.server import claim_dev_ports
 from harness.protocol import RawClient
@@ -89,6 +89,19 @@ def one_node_is_a_cluster_too(context):
     with RawClient(dev.port) as client:
         client.create_topic("t")
         check_equal(client.produce("t", 0, batch_of([b"x"]))["error_code"], 0, "produce")
+
+
+@test(timeout=150)
+def dev_and_drill_use_the_number_of_raft_groups_that_the_nodes_report(context: Context) -> None:
+    for key, count in (("groups", 1), ("raft_groups", 4)):
+        dev = Dev(context)
+        dev.up("--set", f"{key}={count}")
+        status = dev.dev("status")
+        check_equal((status["groups"], status["groups_committing"]), (count, count), "Raft groups")
+        code, out, errors = dev.run("drill", "failover", "--dir", dev.directory, "--rounds", 1, "--output", "json")
+        check_equal(code, OK, f"{errors}{out}")
+        check(1 <= json.loads(out)["each_round"][0]["groups_led"] <= count, out)
+        dev.dev("down", "--remove-data")
 
 
 @test()
