@@ -128,8 +128,8 @@ std::string document(const std::vector<Finding>& findings) {
 }  // namespace
 
 int examine(const Config& config, const topo::Topology& topology, const Result<topo::Plan>& plan, bool json) {
-  const std::size_t cores = plan ? plan->cores.size() : 1;
-  std::vector<Finding> findings = check_start(config, topology, cores);
+  const topo::Plan smallest{.cores = std::vector<topo::CorePlacement>(1)};
+  std::vector<Finding> findings = check_start(config, topology, plan ? *plan : smallest);
   check_access_of_owner(config, findings);
   std::ranges::move(check_certificate_expiry(config), std::back_inserter(findings));
   std::ranges::move(check_disks(config), std::back_inserter(findings));

@@ -24,7 +24,7 @@ void print(std::FILE* to, const std::string& text) {
 // Runs the startup checks and prints any failures.
 bool start_would_succeed(const esc::app::Config& config, const esc::topo::Topology& topology,
                          const esc::topo::Plan& plan) {
-  std::vector<esc::app::Finding> findings = esc::app::check_start(config, topology, plan.cores.size());
+  std::vector<esc::app::Finding> findings = esc::app::check_start(config, topology, plan);
   esc::app::check_access_of_owner(config, findings);
   std::erase_if(findings, [](const auto& finding) { return finding.grade != esc::app::Grade::failure; });
   for (const esc::app::Finding& finding : findings)

@@ -247,7 +247,7 @@ bool Node::report_findings(std::span<const Finding> findings) {
 std::vector<Finding> Node::check_and_wait_for_names(const topo::Topology& topology) {
   const Nanos deadline = steady_now() + kNameTimeout;
   for (bool logged = false;; logged = true) {
-    std::vector<Finding> findings = check_start(parts_.config, topology, parts_.plan.cores.size());
+    std::vector<Finding> findings = check_start(parts_.config, topology, parts_.plan);
     const auto late = std::ranges::find(findings, kWaitsForName, &Finding::event);
     if (late == findings.end() || std::ranges::count(findings, Grade::failure, &Finding::grade) > 1 ||
         steady_now() >= deadline || control_.stop.load(std::memory_order_relaxed))

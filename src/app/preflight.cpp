@@ -81,9 +81,10 @@ class FileIdentity {
 
 }  // namespace
 
-std::vector<Finding> check_start(const Config& config, const topo::Topology& topology, std::size_t cores) {
+std::vector<Finding> check_start(const Config& config, const topo::Topology& topology,
+                                 const topo::Plan& plan) {
   std::vector<Finding> findings =
-      evaluate_machine(config, cores, read_machine(config, topology.memory_bytes_max));
+      evaluate_machine(config, plan, read_machine(config, topology.memory_bytes_max));
   const bool has_directories =
       !config.data_dir.empty() && std::ranges::none_of(findings, [](const Finding& each) {
         return each.grade == Grade::failure && each.subject.ends_with("_dir");

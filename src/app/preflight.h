@@ -14,10 +14,10 @@ namespace esc::app {
 // Finding::event of a failure that may end when DNS has caught up.
 inline constexpr std::string_view kWaitsForName = "waiting_for_own_name";
 
-// Runs the checks for a node with `cores` data cores. It changes nothing and does not read the WAL, so it is
-// safe while the node is running. Ports are checked only if data_dir is set.
+// Runs the checks for a node with the threads of `plan`. It changes nothing and does not read the WAL, so it
+// is safe while the node is running. Ports are checked only if data_dir is set.
 [[nodiscard]] std::vector<Finding> check_start(const Config& config, const topo::Topology& topology,
-                                               std::size_t cores);
+                                               const topo::Plan& plan);
 
 // If the caller is root, checks that the owner of data_dir can read the configured files, because the service
 // runs as that user.

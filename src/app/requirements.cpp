@@ -12,6 +12,8 @@
 #include "data_directory.h"
 #include "descriptors.h"
 #include "esc/base/assert.h"
+#include "esc/wire/compression.h"
+#include "listener_security.h"
 
 namespace esc::app {
 namespace {
@@ -21,6 +23,10 @@ constexpr std::pair kKernelMin{6, 1};
 // process needs memory for its code, its other threads and the catalog.
 constexpr std::uint64_t kCoreBytes = 8 * kMiB;
 constexpr std::uint64_t kProcessBytes = 16 * kMiB;
+// A compression thread keeps one buffer for decompressed records and one for recompression. A handshake
+// thread has only its stack and its allocator cache.
+constexpr std::uint64_t kCompressionThreadBytes = 2 * wire::PlainRecords::kBytesMax;
+constexpr std::uint64_t kHandshakeThreadBytes = kMiB;
 
 std::string memory_size(std::uint64_t bytes) {
   if (bytes < kGiB) return fmt::format("{} MiB", bytes / kMiB);
@@ -180,11 +186,13 @@ Finding evaluate_locked_memory(const Config& config, std::uint32_t cores, const 
   return finding;
 }
 
-Finding evaluate_memory(const Config& config, std::uint32_t cores, const MachineFacts& facts) {
+Finding evaluate_memory(const Config& config, const topo::Plan& plan, const MachineFacts& facts) {
   const MemoryTuning& memory = config.tuning.memory;
   const std::uint64_t of_core = memory.frame_arena_bytes + memory.receive_bytes() + memory.request_bytes +
                                 memory.fetch_bytes + kCoreBytes;
-  const std::uint64_t needed = kProcessBytes + cores * of_core;
+  const std::uint64_t of_pools =
+      kCompressionThreadBytes + (tls_listeners(config).empty() ? 0 : kHandshakeThreadBytes);
+  const std::uint64_t needed = kProcessBytes + plan.cores.size() * of_core + plan.side_threads * of_pools;
   const bool limited = facts.cgroup_memory_bytes && *facts.cgroup_memory_bytes < facts.memory_bytes;
   const std::uint64_t there = limited ? *facts.cgroup_memory_bytes : facts.memory_bytes;
   const std::string_view whose = limited ? "the control group allows" : "the machine has";
@@ -225,8 +233,9 @@ std::string_view to_string(Grade grade) {
   ESC_UNREACHABLE("grade");
 }
 
-std::vector<Finding> evaluate_machine(const Config& config, std::size_t cores, const MachineFacts& facts) {
-  const auto count = static_cast<std::uint32_t>(cores);
+std::vector<Finding> evaluate_machine(const Config& config, const topo::Plan& plan,
+                                      const MachineFacts& facts) {
+  const auto count = static_cast<std::uint32_t>(plan.cores.size());
   std::vector<Finding> findings{evaluate_kernel(facts), evaluate_io_uring(facts)};
   const std::uint32_t usual = default_raft_groups(config, count);
   const std::uint64_t logs = (config.groups == 0 ? usual : config.groups) * config.tuning.wal.bytes_max;
@@ -235,7 +244,7 @@ std::vector<Finding> evaluate_machine(const Config& config, std::size_t cores, c
         evaluate_place(place, place.key == "data_dir" && facts.places.size() > 1 ? 0 : logs, facts.user));
   findings.push_back(evaluate_open_files(config, count, facts));
   findings.push_back(evaluate_locked_memory(config, count, facts));
-  findings.push_back(evaluate_memory(config, count, facts));
+  findings.push_back(evaluate_memory(config, plan, facts));
   findings.push_back(evaluate_clock(facts));
   return findings;
 }

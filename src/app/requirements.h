@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "esc/app/config.h"
+#include "esc/topo/placement.h"
 #include "machine_facts.h"
 
 namespace esc::app {
@@ -29,8 +30,8 @@ struct Finding {
   std::string fix{};  // empty when good
 };
 
-// Returns the findings for a node with `cores` data cores.
-[[nodiscard]] std::vector<Finding> evaluate_machine(const Config& config, std::size_t cores,
+// Returns the findings for a node with the threads of `plan`.
+[[nodiscard]] std::vector<Finding> evaluate_machine(const Config& config, const topo::Plan& plan,
                                                     const MachineFacts& facts);
 
 // Splits a message of the form "cause: fix". The fix may be empty.

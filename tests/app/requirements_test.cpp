@@ -24,9 +24,13 @@ MachineFacts good_machine() {
           .places = {{.key = "data_dir", .path = "/srv", .file_system = 0xef53, .free_bytes = 100 * kGiB}}};
 }
 
+topo::Plan plan_with(std::size_t cores, std::uint32_t side_threads = 1) {
+  return {.cores = std::vector<topo::CorePlacement>(cores), .side_threads = side_threads};
+}
+
 // The one finding that is not good; a failure of the test when there are others.
 Finding only_trouble(const MachineFacts& facts, std::size_t cores = 2) {
-  std::vector<Finding> findings = evaluate_machine(Config(), cores, facts);
+  std::vector<Finding> findings = evaluate_machine(Config(), plan_with(cores), facts);
   std::erase_if(findings, [](const Finding& finding) { return finding.grade == Grade::good; });
   EXPECT_EQ(findings.size(), 1u);
   if (findings.size() != 1) return {};
@@ -36,7 +40,7 @@ Finding only_trouble(const MachineFacts& facts, std::size_t cores = 2) {
 }
 
 TEST(Requirements, a_good_machine_has_no_trouble) {
-  for (const Finding& finding : evaluate_machine(Config(), 2, good_machine()))
+  for (const Finding& finding : evaluate_machine(Config(), plan_with(2), good_machine()))
     EXPECT_EQ(finding.grade, Grade::good) << finding.says;
 }
 
@@ -144,8 +148,21 @@ TEST(Requirements, limits_are_compared_with_what_the_configuration_takes) {
   facts = good_machine();
   facts.cgroup_memory_bytes = 256 * kMiB;
   EXPECT_EQ(only_trouble(facts, 8).event, "little_memory");
-  for (const Finding& finding : evaluate_machine(Config(), 1, facts))
+  for (const Finding& finding : evaluate_machine(Config(), plan_with(1), facts))
     EXPECT_EQ(finding.grade, Grade::good) << "one core fits: " << finding.says;
+}
+
+TEST(Requirements, the_memory_estimate_counts_the_thread_pools) {
+  Config config;
+  const auto mebibytes = [&](std::uint32_t side_threads) {
+    const auto findings = evaluate_machine(config, plan_with(4, side_threads), good_machine());
+    const std::string& says = std::ranges::find(findings, "memory", &Finding::subject)->says;
+    return std::stoi(says.substr(says.find("about ") + 6));
+  };
+  const int without_tls = mebibytes(4);
+  EXPECT_EQ(without_tls - mebibytes(1), 3 * 32);
+  config.admin.tls = true;
+  EXPECT_EQ(mebibytes(4) - without_tls, 4);
 }
 
 TEST(Requirements, a_clock_that_runs_free_is_told_and_one_that_may_not_be_asked_is_not) {
@@ -153,7 +170,7 @@ TEST(Requirements, a_clock_that_runs_free_is_told_and_one_that_may_not_be_asked_
   facts.clock = ClockState::free;
   EXPECT_EQ(only_trouble(facts).grade, Grade::advice);
   facts.clock = ClockState::unknown;
-  for (const Finding& finding : evaluate_machine(Config(), 1, facts))
+  for (const Finding& finding : evaluate_machine(Config(), plan_with(1), facts))
     EXPECT_EQ(finding.grade, Grade::good) << finding.says;
 }
 
