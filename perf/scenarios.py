@@ -66,7 +66,7 @@ ROOMY = ("--set", "tuning.cores=1", "--set", "tuning.limits.connections_max=1100
 # A polling data core would count idle time as CPU time.
 PARKED = ("--set", "tuning.idle=park")
 ONE_CORE = (*PARKED, "--set", "tuning.cores=1")
-EIGHT_CORES = (*PARKED, "--set", "tuning.cores=8", "--set", "tuning.pin=off")
+EIGHT_CORES = (*PARKED, "--set", "tuning.cores=8", "--set", "tuning.pin=off", "--set", "raft_groups=0")
 # 15 records of 1 KiB fill the Java producer's default batch of 16 KiB.
 OMB = ["--idempotent", "--fetch-sessions", "--batch-records", "15"]
 OMB_FIXED = [*OMB, "--connections", "4", "--consumers", "4", "--rate", "50000"]
