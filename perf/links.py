@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from servers import Servers
-from usage import scrape
+from usage import Metrics, scrape
 
 from harness.cases import Skip
 from harness.namespaces import Network
@@ -18,7 +18,6 @@ from harness.namespaces import Network
 WAYS = ("tcp", "udp", "xdp", "dpdk")
 LOADS = ("sync1", "open70k", "peak")
 ROUND_TRIP = "perf/micro/link_round_trip"
-Metrics = dict[str, float]
 Round = dict[str, dict[str, Metrics]]  # by way, then by load
 RunLoad = Callable[[str, Servers, int], Metrics]  # a scenario of perf/run, and the number of the round
 

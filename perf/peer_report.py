@@ -4,8 +4,8 @@ import dataclasses
 import statistics
 from html import escape
 
-from stock_clients import Metrics
 from systems import SYSTEMS, System
+from usage import Metrics
 
 RATE_TOLERANCE = 0.05  # a pause at either end of the measured interval shifts the throughput
 BASELINE = "kafka"  # the targets are ratios of escd to this system

@@ -27,6 +27,7 @@ from pathlib import Path
 from typing import Any
 
 from servers import process_cpu_seconds
+from usage import Metrics, largest_memory_mb
 
 from harness.cases import Skip
 from harness.programs import install
@@ -39,7 +40,6 @@ TOPIC_TIMEOUT_S = 60
 DRAIN_TIMEOUT_S = 300
 # The serial collector has no concurrent threads that would compete with the server for CPUs.
 CLIENT_JVM = ("-Xms512m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:+AlwaysPreTouch")
-Metrics = dict[str, float]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -99,13 +99,6 @@ def create_topic(bootstrap: str, topic: str, partitions: int) -> None:
 
 def cpu_seconds(pids: Sequence[int]) -> float:
     return sum(map(process_cpu_seconds, pids))
-
-
-def memory_mb(pid: int, field: str) -> float:
-    for line in Path(f"/proc/{pid}/status").read_text().splitlines():
-        if line.startswith(field):
-            return int(line.split()[1]) * 1024 / 1e6
-    raise RuntimeError(f"server process {pid} has exited")
 
 
 def percentiles(buckets: list[int], prefix: str) -> Metrics:
@@ -170,8 +163,8 @@ def run_program(command: list[str], address: str, topic: str, workload: Workload
     metrics = metrics_of(json.loads(output), workload, seconds) | {"bench_cores": client_cpu / seconds}
     if server_pids:
         metrics |= {"server_cores": server_cpu / seconds, "server_cpu_us_per_event": 1e6 * server_cpu / seconds / metrics["events_per_s"],
-                    "server_rss_mb": max(memory_mb(pid, "VmRSS") for pid in server_pids),
-                    "server_rss_peak_mb": max(memory_mb(pid, "VmHWM") for pid in server_pids)}
+                    "server_rss_mb": largest_memory_mb(server_pids, "VmRSS"),
+                    "server_rss_peak_mb": largest_memory_mb(server_pids, "VmHWM")}
     return metrics
 
 

@@ -55,7 +55,14 @@ def busiest_over_mean(nodes: Iterable[list[float]]) -> float:
 
 
 def proc_field(pid: int, file: str, name: str) -> int:
-    return next(int(line.split()[1]) for line in Path(f"/proc/{pid}/{file}").read_text().splitlines() if line.startswith(f"{name}:"))
+    for line in Path(f"/proc/{pid}/{file}").read_text().splitlines():
+        if line.startswith(f"{name}:"):
+            return int(line.split()[1])
+    raise RuntimeError(f"server process {pid} has exited")  # a zombie has no memory fields
+
+
+def largest_memory_mb(pids: Iterable[int], field: str) -> float:
+    return max(proc_field(pid, "status", field) for pid in pids) * 1024 / 1e6
 
 
 def scrape(servers: Servers) -> list[Exposition]:
@@ -131,7 +138,7 @@ class Usage:
         metrics = {f"cpu_us_per_{unit}": 1e6 * cpu / count,
                    f"data_core_us_per_{unit}": 1e6 * sum(map(sum, cores)) / count,
                    f"kthread_us_per_{unit}": 1e6 * sum(increases(self.kernel, kernel_threads())) / count,
-                   "peak_rss_mb": max(proc_field(pid, "status", "VmHWM") for pid in self.pids) * 1024 / 1e6,
+                   "peak_rss_mb": largest_memory_mb(self.pids, "VmHWM"),
                    "seconds": seconds, "steal_percent": steal_percent(self.ticks)}
         if len(cores[0]) > 1:
             metrics["busiest_core_over_mean"] = busiest_over_mean(cores)

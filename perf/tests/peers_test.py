@@ -16,7 +16,8 @@ sys.path[:0] = [str(PERF), str(PERF.parent / "tests" / "e2e")]
 
 # ruff: noqa: E402
 from peer_report import BAR_MAX, Comparison, chart, check_targets, figure, rank, sustained, table
-from stock_clients import Metrics, Workload, metrics_of, run_program
+from stock_clients import Workload, metrics_of, run_program
+from usage import Metrics
 
 
 def run(rate: float = 1000, p99: float = 2000, **others: float) -> Metrics:
