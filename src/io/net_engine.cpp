@@ -353,6 +353,19 @@ void NetEngine::detach(ConnectionId id) {
   close_when_quiet(*connection);
 }
 
+std::optional<DetachedConnection> NetEngine::try_detach(ConnectionId id) {
+  Connection* const connection = table_.find(id);
+  if (connection == nullptr || !connection->connected || !connection->paused || connection->closing ||
+      connection->sending || connection->kernel_busy())
+    return std::nullopt;
+  DetachedConnection detached;
+  detached.socket.handle = connection->fd;
+  drop_pieces(*connection);
+  table_.put_back(*connection);
+  ++stats_.connections_detached;
+  return detached;
+}
+
 std::string NetEngine::peer_address(ConnectionId id) {
   const Connection* const connection = table_.find(id);
   return connection == nullptr ? std::string() : peer_of(connection->fd);

@@ -1,7 +1,7 @@
 // Implements connections with io_uring, using multishot accept and receive and one send at a time. Closing
 // first cancels a connection's kernel requests, and calls on_closed() when they have completed.
 //
-// Only run_deferred() frees a slot, so callbacks may safely call any method.
+// Only run_deferred() and try_detach() free a slot, so callbacks may safely call any other method.
 #pragma once
 
 #include <cstdint>
@@ -50,6 +50,7 @@ class NetEngine {
   void close(ConnectionId id);
   void reset_on_close(ConnectionId id);
   void detach(ConnectionId id);
+  [[nodiscard]] std::optional<DetachedConnection> try_detach(ConnectionId id);
   void allow_zero_copy(ConnectionId id);
   [[nodiscard]] std::uint64_t acknowledged_bytes(ConnectionId id);
   [[nodiscard]] std::uint64_t unsent_bytes(ConnectionId id);

@@ -89,6 +89,15 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   void resume_receive(ConnectionId connection) override { net_.resume_receive(connection); }
   void release(ReceiveLoan loan) override { net_.release(loan); }
   void close(ConnectionId connection) override { net_.close(connection); }
+  std::optional<DetachedConnection> try_detach(ConnectionId connection) override {
+    return net_.try_detach(connection);
+  }
+  LoopUsage usage() const override {
+    return {
+        .operations = stats_.receives + stats_.send_ops + stats_.disk_ops,
+        .bytes = stats_.received_bytes + stats_.sent_bytes + stats_.disk_read_bytes + stats_.disk_write_bytes,
+        .connections = net_.connections_open()};
+  }
   void reset_on_close(ConnectionId connection) override { net_.reset_on_close(connection); }
   std::uint64_t acknowledged_bytes(ConnectionId connection) override {
     return net_.acknowledged_bytes(connection);

@@ -110,6 +110,7 @@ std::uint32_t SimLoop::deliver() {
     dispatch(ready);
     ++work;
   }
+  operations_ += work;
   return work + fire_timers();
 }
 
@@ -288,6 +289,22 @@ void SimLoop::close(io::ConnectionId connection) {
     const Network::EndPtr end = *found;
     network_.close(end);
   }
+}
+
+std::optional<io::DetachedConnection> SimLoop::try_detach(io::ConnectionId connection) {
+  const Network::EndPtr* const found = find(connection);
+  if (found == nullptr) return std::nullopt;
+  const Network::EndPtr end = *found;
+  if (!end->connected || !end->paused || end->closing || end->sending || end->readable_posted)
+    return std::nullopt;
+  std::erase(starved_, connection);
+  free_slot(end);
+  end->loop = nullptr;
+  end->handler = nullptr;
+  end->paused = false;
+  io::DetachedConnection detached;
+  detached.socket.handle = end->fd;
+  return detached;
 }
 
 std::string SimLoop::peer_address(io::ConnectionId connection) {

@@ -27,6 +27,14 @@ bool certificate_is_rejected(int reason) {
   }
 }
 
+// The TLS state of a connection between two cores. The session may hold part of a received record.
+struct DetachedSession : io::DetachedConnection::Layer {
+  std::unique_ptr<Session> session;
+  const Credentials* credentials = nullptr;
+  ssl_ctx_st* certificate_by = nullptr;
+  std::optional<std::string> client_address;
+};
+
 }  // namespace
 
 Connection::Connection(TlsNet& net, std::uint32_t slot)
@@ -48,22 +56,60 @@ std::expected<io::ConnectionId, Errc> Connection::open(io::AcceptedSocket socket
                                                        io::ConnectionHandler& handler) {
   const auto inner = net_.inner_.adopt(socket, *this);
   if (!inner) return inner;
-  inner_ = *inner;
-  ++id_.generation;
-  handler_ = &handler;
+  reset(*inner, handler);
   credentials_ = listener.credentials;
   certificate_by_ = credentials_->context();  // read once: another thread may change it
-  session_.emplace(certificate_by_);
+  session_ = std::make_unique<Session>(certificate_by_);
   session_->ask_for_certificate(listener.certificates, net_.clock_.wall_ms());
   handshake_.begin(inner_, *session_);
+  is_new_ = true;
+  net_.clock_.arm(timer_, net_.clock_.now() + net_.options_.handshake_max);
+  return id_;
+}
+
+void Connection::reset(io::ConnectionId inner, io::ConnectionHandler& handler) {
+  inner_ = inner;
+  ++id_.generation;
+  handler_ = &handler;
   certificate_ends_ = 0;
   peer_subject_.clear();
   peer_alternative_names_.clear();
   client_address_.reset();
-  is_new_ = true;
-  owner_sends_ = sending_ = closing_ = abrupt_ = false;
+  is_new_ = owner_sends_ = sending_ = closing_ = abrupt_ = false;
   closed_.reset();
-  net_.clock_.arm(timer_, net_.clock_.now() + net_.options_.handshake_max);
+}
+
+// --- moving to another core ---
+
+std::optional<io::DetachedConnection> Connection::try_detach() {
+  if (closing_ || owner_sends_ || sending_ || handshake_.step_in_progress() ||
+      session_->state() != Session::State::open)
+    return std::nullopt;
+  auto detached = net_.inner_.try_detach(inner_);
+  if (!detached) return std::nullopt;
+  auto state = std::make_unique<DetachedSession>();
+  state->session = std::move(session_);
+  state->credentials = credentials_;
+  state->certificate_by = certificate_by_;
+  state->client_address = std::move(client_address_);
+  detached->layer = std::move(state);
+  net_.clock_.disarm(timer_);
+  handler_ = nullptr;
+  net_.free_.push_back(this);
+  return detached;
+}
+
+std::expected<io::ConnectionId, Errc> Connection::reattach(io::DetachedConnection detached,
+                                                           io::ConnectionHandler& handler) {
+  const auto inner = net_.inner_.reattach({.socket = detached.socket}, *this);
+  if (!inner) return inner;
+  reset(*inner, handler);
+  auto& state = static_cast<DetachedSession&>(*detached.layer);
+  session_ = std::move(state.session);
+  credentials_ = state.credentials;
+  certificate_by_ = state.certificate_by;
+  client_address_ = std::move(state.client_address);
+  take_certificate();
   return id_;
 }
 

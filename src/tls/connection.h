@@ -5,6 +5,7 @@
 // on_closed() is deferred until the step has finished.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,6 +27,9 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   [[nodiscard]] std::expected<io::ConnectionId, Errc> open(io::AcceptedSocket socket,
                                                            const ListenerTls& listener,
                                                            io::ConnectionHandler& handler);
+  [[nodiscard]] std::optional<io::DetachedConnection> try_detach();
+  [[nodiscard]] std::expected<io::ConnectionId, Errc> reattach(io::DetachedConnection detached,
+                                                               io::ConnectionHandler& handler);
   [[nodiscard]] bool is(io::ConnectionId id) const { return handler_ != nullptr && id_ == id; }
   [[nodiscard]] io::ConnectionId inner() const { return inner_; }
   void send(std::span<const struct iovec> pieces);
@@ -43,6 +47,7 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   void on_closed(Errc reason) override;
 
  private:
+  void reset(io::ConnectionId inner, io::ConnectionHandler& handler);
   void on_step() override;
   void begin_records();
   void take_certificate();
@@ -61,7 +66,7 @@ class Connection final : public io::ConnectionHandler, private Handshake::Owner 
   io::ConnectionId inner_;
   io::ConnectionHandler* handler_ = nullptr;  // null while this object is unused
   const Credentials* credentials_ = nullptr;  // the credentials of the client's listener
-  std::optional<Session> session_;
+  std::unique_ptr<Session> session_;
   Handshake handshake_;
   io::Timer timer_;  // handshake timeout, certificate recheck or close timeout
 

@@ -19,18 +19,21 @@ TlsNet::TlsNet(io::Net& inner, io::Clock& clock, obs::LogSource log, TlsNetOptio
 
 TlsNet::~TlsNet() = default;
 
-std::expected<io::ConnectionId, Errc> TlsNet::adopt(io::AcceptedSocket socket,
-                                                    io::ConnectionHandler& handler) {
-  const std::uint32_t listener = socket.listener.value();
-  if (listener >= options_.listeners.size() || options_.listeners[listener].credentials == nullptr)
-    return inner_.adopt(socket, handler);
+Connection& TlsNet::next_free() {
   if (free_.empty()) {
     const auto slot = kOwnSlots | static_cast<std::uint32_t>(connections_.size());
     connections_.push_back(std::make_unique<Connection>(*this, slot));
     free_.push_back(connections_.back().get());
   }
-  Connection& connection = *free_.back();
-  const auto id = connection.open(socket, options_.listeners[listener], handler);
+  return *free_.back();
+}
+
+std::expected<io::ConnectionId, Errc> TlsNet::adopt(io::AcceptedSocket socket,
+                                                    io::ConnectionHandler& handler) {
+  const std::uint32_t listener = socket.listener.value();
+  if (listener >= options_.listeners.size() || options_.listeners[listener].credentials == nullptr)
+    return inner_.adopt(socket, handler);
+  const auto id = next_free().open(socket, options_.listeners[listener], handler);
   if (id) free_.pop_back();
   return id;
 }
@@ -60,6 +63,19 @@ void TlsNet::send(io::ConnectionId id, std::span<const struct iovec> pieces) {
 void TlsNet::close(io::ConnectionId id) {
   if (Connection* const connection = find(id)) return connection->close();
   inner_.close(id);
+}
+
+std::optional<io::DetachedConnection> TlsNet::try_detach(io::ConnectionId id) {
+  if (Connection* const connection = find(id)) return connection->try_detach();
+  return inner_.try_detach(id);
+}
+
+std::expected<io::ConnectionId, Errc> TlsNet::reattach(io::DetachedConnection detached,
+                                                       io::ConnectionHandler& handler) {
+  if (detached.layer == nullptr) return inner_.reattach(std::move(detached), handler);
+  const auto id = next_free().reattach(std::move(detached), handler);
+  if (id) free_.pop_back();
+  return id;
 }
 
 void TlsNet::reset_on_close(io::ConnectionId id) {

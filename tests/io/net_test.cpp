@@ -573,5 +573,29 @@ TEST(Net, survives_a_completion_queue_that_is_far_too_small) {
   for (const std::string& answer : answers) EXPECT_TRUE(answer == text);
 }
 
+TEST(Net, a_paused_connection_continues_in_another_loop_with_its_unread_bytes_and_eof) {
+  auto loop = make_loop();
+  Pair pair(*loop);
+  EXPECT_FALSE(loop->try_detach(pair.recorder.id)) << "it is not paused";
+  loop->pause_receive(pair.recorder.id);
+  EXPECT_FALSE(loop->try_detach(pair.recorder.id)) << "its receive is not cancelled yet";
+  std::optional<DetachedConnection> detached;
+  ASSERT_TRUE(run_until(*loop, [&] {
+    if (!detached) detached = loop->try_detach(pair.recorder.id);
+    return detached.has_value();
+  }));
+  EXPECT_EQ(loop->usage().connections, 0u);
+  ASSERT_TRUE(pair.peer->write("last"));
+  pair.peer->close();
+
+  auto second = make_loop();
+  Recorder recorder(*second);
+  ASSERT_TRUE(second->reattach(std::move(*detached), recorder));
+  ASSERT_TRUE(run_until(*second, [&] { return recorder.closed == 1; }));
+  EXPECT_EQ(recorder.received, "last");
+  EXPECT_EQ(second->usage().bytes, 4u);
+  EXPECT_EQ(pair.recorder.closed, 0);
+}
+
 }  // namespace
 }  // namespace esc::io::test

@@ -111,5 +111,15 @@ TEST_P(ClientCertificates, take_the_connection_along_when_their_ca_is_trusted_no
   EXPECT_TRUE(owner().closed);
 }
 
+TEST_P(ClientCertificates, are_still_checked_after_a_move) {
+  dial(CertificatePolicy::require, &ann);
+  net->pause_receive(owner().id);
+  owner().id = net->reattach(net->try_detach(owner().id).value(), owner()).value();
+  EXPECT_NE(subject(), "");
+  trust(bob);
+  clock.run_for(20 * kSecond);
+  EXPECT_TRUE(owner().closed);
+}
+
 }  // namespace
 }  // namespace esc::tls::test

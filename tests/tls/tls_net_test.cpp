@@ -228,5 +228,31 @@ TEST_P(TlsNetTest, a_client_that_says_goodbye_is_closed) {
   EXPECT_EQ(owner().closed, Errc::closed);
 }
 
+TEST_P(TlsNetTest, a_connection_moves_with_a_partial_record_and_an_unread_close_notify) {
+  dial(kSecurePort, true);
+  caller.session->say("request");
+  caller.session->end();
+  const std::string bytes = caller.session->take();
+  caller.session.reset();
+  caller.say(bytes.substr(0, 10));
+  clock.run_for(kSecond);
+  net.pause_receive(owner().id);
+  caller.say(bytes.substr(10));
+  owner().send({"response"});
+  EXPECT_FALSE(net.try_detach(owner().id)) << "a send is in flight";
+  clock.run_for(kSecond);
+  auto detached = net.try_detach(owner().id);
+  ASSERT_TRUE(detached);
+
+  Core other{clock, network, 1};
+  TlsNet other_net{other.loop, other.loop, obs::LogSource(), {}};
+  Owner next(other_net);
+  ASSERT_TRUE(other_net.reattach(std::move(*detached), next));
+  clock.run_for(kSecond);
+  EXPECT_EQ(next.heard, "request");
+  EXPECT_EQ(next.closed, Errc::closed);
+  EXPECT_FALSE(owner().closed);
+}
+
 }  // namespace
 }  // namespace esc::tls::test

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +19,23 @@ namespace esc::io {
 // numbered after the regular ones.
 inline constexpr std::uint32_t kShortReceiveBuffers = 16 * 1024;
 inline constexpr std::uint32_t kShortReceiveBytes = 4096;
+
+// A client connection that Net::try_detach() has removed from its core. It may be passed to another core.
+struct DetachedConnection {
+  // The state of a Net that wraps another, such as a TLS session.
+  struct Layer {
+    virtual ~Layer() = default;
+  };
+  AcceptedSocket socket{};
+  std::unique_ptr<Layer> layer{};
+};
+
+// The I/O of a core's event loop, including connections between nodes and the disk.
+struct LoopUsage {
+  std::uint64_t operations = 0;   // completed since the loop was created
+  std::uint64_t bytes = 0;        // transferred by those operations
+  std::uint32_t connections = 0;  // connection slots in use
+};
 
 class Net : public Streams {
  public:
@@ -36,6 +55,17 @@ class Net : public Streams {
   // address or a name, which is resolved on another thread.
   [[nodiscard]] virtual std::expected<ConnectionId, Errc> connect(const std::string& host, std::uint16_t port,
                                                                   ConnectionHandler& handler) = 0;
+  // Removes a connection from this Net without closing it. Its handler receives no further callback, and
+  // unread bytes and EOF stay in the socket. Returns nullopt and changes nothing if pause_receive() has not
+  // taken effect yet, a send is in flight, or the connection is closing. Must not be called from a callback
+  // of the loop.
+  [[nodiscard]] virtual std::optional<DetachedConnection> try_detach(ConnectionId) { return std::nullopt; }
+  // Works like adopt() for a connection that a Net of the same kind has detached.
+  [[nodiscard]] virtual std::expected<ConnectionId, Errc> reattach(DetachedConnection connection,
+                                                                   ConnectionHandler& handler) {
+    return adopt(connection.socket, handler);
+  }
+  [[nodiscard]] virtual LoopUsage usage() const { return {}; }
   // Makes close() reset the connection (RST). The peer sees an error and may lose unread data.
   virtual void reset_on_close(ConnectionId) {}
   // Returns the total number of bytes that the peer has acknowledged at the TCP level, which shows the

@@ -76,6 +76,8 @@ class SimLoop final : public io::Loop {
   // Simulates the end of the process. Operations and connections are dropped, and no further callback runs.
   // The caller must call FileSystem::crash() separately.
   void crash(CrashKind kind);
+  // Makes the core appear busier in usage().
+  void add_operations(std::uint64_t count) { operations_ += count; }
   [[nodiscard]] SimDisk& disk() { return disk_; }
   [[nodiscard]] std::uint32_t receive_buffers_lent() const { return lent_; }
 
@@ -105,6 +107,11 @@ class SimLoop final : public io::Loop {
   void resume_receive(io::ConnectionId connection) override;
   void release(io::ReceiveLoan loan) override;
   void close(io::ConnectionId connection) override;
+  [[nodiscard]] std::optional<io::DetachedConnection> try_detach(io::ConnectionId connection) override;
+  // The simulated loop counts operations, but no bytes.
+  [[nodiscard]] io::LoopUsage usage() const override {
+    return {.operations = operations_, .connections = open_};
+  }
   [[nodiscard]] std::string peer_address(io::ConnectionId connection) override;
 
   // io::Clock
@@ -167,6 +174,7 @@ class SimLoop final : public io::Loop {
   bool dead_ = false;
   bool woken_ = false;
   std::deque<Ready> ready_;
+  std::uint64_t operations_ = 0;
   std::map<std::pair<Nanos, std::uint32_t>, io::Timer*> timers_;
   std::uint32_t timer_sequence_ = 0;
 

@@ -65,6 +65,10 @@ class TlsNet final : public io::Net {
   void resume_receive(io::ConnectionId id) override { inner_.resume_receive(inner_of(id)); }
   void release(io::ReceiveLoan loan) override;
   void close(io::ConnectionId id) override;
+  [[nodiscard]] std::optional<io::DetachedConnection> try_detach(io::ConnectionId id) override;
+  [[nodiscard]] std::expected<io::ConnectionId, Errc> reattach(io::DetachedConnection detached,
+                                                               io::ConnectionHandler& handler) override;
+  [[nodiscard]] io::LoopUsage usage() const override { return inner_.usage(); }
   void reset_on_close(io::ConnectionId id) override;
   [[nodiscard]] std::uint64_t acknowledged_bytes(io::ConnectionId id) override {
     return inner_.acknowledged_bytes(inner_of(id));
@@ -81,6 +85,8 @@ class TlsNet final : public io::Net {
 
  private:
   friend class Connection;
+  // Returns the last element of `free_`, which it creates if necessary.
+  [[nodiscard]] Connection& next_free();
   // Returns the TLS connection, or null if the id is stale or belongs to a plaintext connection.
   [[nodiscard]] Connection* find(io::ConnectionId id) const;
   [[nodiscard]] io::ConnectionId inner_of(io::ConnectionId id) const;
