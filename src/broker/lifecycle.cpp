@@ -3,6 +3,7 @@
 #include "admin/controller.h"
 #include "cluster/leader_hints.h"
 #include "core/every_core.h"
+#include "requests/clients.h"
 
 namespace esc::broker {
 
@@ -20,7 +21,8 @@ bool is_single(const CoreContext& context) {
 
 bool drained(Broker& broker, Nanos now) {
   const bool heard = is_single(broker.context()) || now - broker.context().shutdown_at() >= kLastRequests;
-  return heard && broker.request_manager().quiet() && broker.leader_hints().all_known(now);
+  return heard && broker.request_manager().quiet() && broker.clients().mover().idle() &&
+         broker.leader_hints().all_known(now);
 }
 
 void announce_port(Broker& broker, std::uint16_t port) {

@@ -62,6 +62,12 @@ void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
   group.wal.replicated_watermark_after = s.idle_watermark_delay;
 }
 
+// Short windows make connections move often. The seeds of the injected bugs assume that connections stay.
+void configure_moves(const World& world, broker::BrokerOptions& broker) {
+  broker.connections_max = world.scenario.loop.connections_max;
+  broker.move_window = {.duration = world.injected_bug == nullptr ? kMillisecond : 0, .calls = 1};
+}
+
 // For those who log in, and for administrators.
 void add_listeners(shard::ShardOptions& options) {
   options.more_listeners = {{.host = options.listen_host, .port = kLoginPort},
@@ -161,6 +167,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker.groups_options.initial_rebalance_delay = 100 * kMillisecond;
   broker.groups_options.session_timeout_ms_min = 100;
   broker.groups_options.command_bytes_max = group.frame_bytes_max / 2;
+  configure_moves(world_, broker);
   if (s.secured) add_listeners(options);
   if (world_.injected_bug != nullptr && world_.injected_bug->apply != nullptr)
     world_.injected_bug->apply(options);

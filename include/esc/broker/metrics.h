@@ -29,6 +29,7 @@ struct BrokerMetrics {
   obs::Counter& memory_stalls;
   obs::Counter& connections_rejected;
   obs::Counter& connections_throttled;
+  obs::Counter& connections_moved;
   const obs::Gauge& datagram_open_links;  // updated by this core's peer links
   obs::Gauge& connections;
   obs::Histogram& produce_latency;

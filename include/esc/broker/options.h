@@ -100,6 +100,13 @@ struct PrincipalMapping {
 // and `on` enforces ACLs.
 enum class AuthorizationMode : std::uint8_t { off, observe, on };
 
+// The minimum time and number of Produce and Fetch calls for which a core observes a connection before it
+// moves the connection to another core. A duration of 0 disables moves.
+struct MoveWindow {
+  Nanos duration = kSecond;
+  std::uint32_t calls = 64;
+};
+
 struct BrokerOptions {
   NodeId node{1};
   std::vector<replica::NodeRecord> nodes;  // all nodes, including this one; empty for a single node
@@ -133,6 +140,7 @@ struct BrokerOptions {
   std::uint32_t connection_requests_max = 256;
   std::uint32_t connection_bytes_max = 8 * 1024 * 1024;
   Nanos connection_idle = 600 * kSecond;  // idle connection timeout; disabled if negative
+  MoveWindow move_window{};
   std::uint64_t fetch_session_bytes = 36 * kMiB;
   // The maximum number of connections per core, or 0 if it is unknown. The event loop enforces this limit.
   std::uint64_t connections_max = 0;

@@ -94,6 +94,7 @@ class ResponseList {
   std::size_t record_bytes_ = 0;
 };
 
+bool has_partitions(const FetchCall& call);
 bool give_waiters(Request& request, FetchState& state);
 void keep_aborted(Request& request, FetchCall& call);
 bool take_items(Broker& broker, Request& request, const wire::FetchRequest& fetch, bool by_id,
@@ -148,6 +149,7 @@ void handle_fetch(Broker& broker, Request& request) {
     call.reader = state->reader();
   }
   if (!take_items(broker, request, *fetch, by_id, *session, *state)) return no_memory(broker, request);
+  request.connection->count_calls(state->parts, &has_partitions);
   if (!state->over) {
     request.timer.context = &request;
     request.timer.fire = &end_wait;

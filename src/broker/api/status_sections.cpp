@@ -109,18 +109,20 @@ void collect_sections(Broker& broker, const Request& request, std::int32_t reque
       context.router(),
       [wanted = sections->collected](Broker& target) {
         StatusSections part;
-        if ((wanted & section::kClients) != 0) part.clients = target.clients().connected();
         if ((wanted & section::kAbortMarkers) != 0)
           part.abort_markers = count_abort_markers(target.context());
         return part;
       },
       [&context, sections, done = std::move(done)](const auto& cores) {
         for (const auto& core : cores) {
-          sections->clients.add(core.answer.clients);
           for (const auto& [topic, count] : core.answer.abort_markers)
             sections->abort_markers[topic] += count;
         }
-        render_documents(context, sections, done);
+        if ((sections->collected & section::kClients) == 0) return render_documents(context, sections, done);
+        collect_clients(context.router(), &Clients::connected, [&context, sections, done](ClientHistory all) {
+          sections->clients = std::move(all);
+          render_documents(context, sections, done);
+        });
       });
 }
 

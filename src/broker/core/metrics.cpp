@@ -50,6 +50,8 @@ BrokerMetrics::BrokerMetrics(obs::Scope& scope)
                         "Connections rejected because tuning.limits.connections_max was reached.")),
       connections_throttled(scope.counter("esc_connections_throttled_total",
                                           "Connections rejected by the quota of their IP address.")),
+      connections_moved(scope.counter("esc_connections_moved_total",
+                                      "Client connections that moved to this core from another core.")),
       datagram_open_links(peer::DatagramMetrics(scope).open),
       connections(scope.gauge("esc_connections", "Open client connections.")),
       produce_latency(scope.histogram("esc_produce_latency_seconds",

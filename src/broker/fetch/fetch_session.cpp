@@ -261,10 +261,8 @@ std::expected<FetchSession*, wire::ErrorCode> FetchSessions::open(Connection& co
 FetchSession* FetchSessions::begin(Connection& connection, const wire::FetchRequest& request, bool by_id) {
   const auto id =
       static_cast<std::int32_t>(1 + context_.env().prng.below(std::numeric_limits<std::int32_t>::max()));
-  FetchSession& session = *std::make_unique<FetchSession>(connection, id, by_id).release();
-  connection.fetch_session = &session;
-  by_use_.push_back(session);
-  count(1);
+  attach(std::make_unique<FetchSession>(id, by_id), connection);
+  FetchSession& session = *connection.fetch_session;
   if (update(session, request)) return &session;
   close(session);
   return nullptr;
@@ -299,7 +297,7 @@ bool FetchSessions::make_room(const FetchSession& session, std::size_t bytes) {
       close(other);
     });
   }
-  return bytes_ + bytes <= bytes_max;
+  return has_room(bytes);
 }
 
 bool FetchSessions::revalidate(FetchSession& session, replica::Readers reader) {
@@ -326,13 +324,23 @@ void FetchSessions::close_watch(FetchSession& session) {
   watch->closing.send_parts(context_.router(), watch->cores, &stop_watching, &CoreWatch::used);
 }
 
-void FetchSessions::close(FetchSession& session) {
+void FetchSessions::attach(std::unique_ptr<FetchSession> session, Connection& connection) {
+  session->connection = &connection;
+  session->used_at = context_.env().clock.now();
+  bytes_ += session->bytes();
+  count(1);
+  by_use_.push_back(*session);
+  connection.fetch_session = session.release();
+}
+
+std::unique_ptr<FetchSession> FetchSessions::detach(FetchSession& session) {
   close_watch(session);
-  const std::unique_ptr<FetchSession> owned(&session);
-  session.connection().fetch_session = nullptr;
+  session.invalidate();
+  std::exchange(session.connection, nullptr)->fetch_session = nullptr;
   session.unlink();
   bytes_ -= session.bytes();
   count(-1);
+  return std::unique_ptr<FetchSession>(&session);
 }
 
 }  // namespace esc::broker

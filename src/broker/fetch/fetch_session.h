@@ -58,10 +58,8 @@ class FetchSession : public ListNode<FetchSession> {
     bool operator==(const Conditions&) const = default;
   };
 
-  FetchSession(Connection& connection, std::int32_t id, bool by_id)
-      : connection_(connection), id_(id), by_id_(by_id) {}
+  FetchSession(std::int32_t id, bool by_id) : id_(id), by_id_(by_id) {}
 
-  [[nodiscard]] Connection& connection() const { return connection_; }
   [[nodiscard]] std::int32_t id() const { return id_; }
   // Returns the epoch that the next request must have.
   [[nodiscard]] std::int32_t epoch() const { return epoch_; }
@@ -108,6 +106,7 @@ class FetchSession : public ListNode<FetchSession> {
   template <class Notify>
   void take_updates(std::span<const FetchItem> items, Notify&& notify);
 
+  Connection* connection = nullptr;  // null while the connection moves between cores
   Nanos used_at = 0;
 
  private:
@@ -125,7 +124,6 @@ class FetchSession : public ListNode<FetchSession> {
   void make_pending(Partition& partition);
   void drop_unwanted();
 
-  Connection& connection_;
   std::int32_t id_;
   std::int32_t epoch_ = 0;
   bool by_id_;
@@ -184,7 +182,14 @@ class FetchSessions {
   // Restarts the session's watch if its conditions have changed, and returns true in that case.
   bool revalidate(FetchSession& session, replica::Readers reader);
   // Deletes the session. A connection also calls this when it closes.
-  void close(FetchSession& session);
+  void close(FetchSession& session) { detach(session).reset(); }
+  // Removes the session from its connection and from this core. After attach(), the next request inspects all
+  // partitions, and its response is still incremental.
+  [[nodiscard]] std::unique_ptr<FetchSession> detach(FetchSession& session);
+  void attach(std::unique_ptr<FetchSession> session, Connection& connection);
+  [[nodiscard]] bool has_room(std::size_t bytes) const {
+    return bytes_ + bytes <= context_.options().fetch_session_bytes;
+  }
 
  private:
   [[nodiscard]] FetchSession* begin(Connection& connection, const wire::FetchRequest& request, bool by_id);

@@ -6,6 +6,7 @@
 #include "../cluster/redirect.h"
 #include "../core/access.h"
 #include "../core/request_fields.h"
+#include "../requests/connection.h"
 #include "../requests/quotas.h"
 #include "../requests/respond.h"
 #include "record_reader.h"
@@ -144,6 +145,7 @@ void ProduceRound::go_on(Router& router) {
     call.deadline = deadline;
     call.waiters = waiters;
   }
+  if (request->connection != nullptr) request->connection->count_calls(parts, &ProduceCall::has_items);
   parts[router.self().value()].sole = used == 1;
   gather.begin(context, then);
   gather.send_parts(router, parts, &run_produce, &ProduceCall::has_items);

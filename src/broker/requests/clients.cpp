@@ -2,41 +2,63 @@
 
 #include <utility>
 
+#include "../core/every_core.h"
 #include "connection.h"
 #include "esc/base/text.h"
 
 namespace esc::broker {
 
 Clients::Clients(Broker& broker)
-    : broker_(broker), context_(broker.context()), request_manager_(broker.request_manager()) {
+    : broker_(broker),
+      context_(broker.context()),
+      request_manager_(broker.request_manager()),
+      mover_(broker) {
   store_.reserve(1024);
   free_.reserve(1024);
 }
 
 Clients::~Clients() = default;
 
-void Clients::adopt(io::AcceptedSocket socket) {
+Connection& Clients::next_free() {
   if (free_.empty()) {
     store_.push_back(std::make_unique<Connection>(broker_));
     free_.push_back(store_.back().get());
   }
-  Connection& connection = *free_.back();
-  const auto id = context_.env().net.adopt(socket, connection);
-  if (!id) {
-    context_.metrics().connections_rejected.add();
-    context_.limits().reject(Limit::connections, "a new connection");
-    context_.log().log_limited(context_.client_limiter(), obs::LogLevel::warn, "connection_refused",
-                               {{"cause", id.error()},
-                                {"open", open_},
-                                {"fix", "raise tuning.limits.connections_max or close idle clients"},
-                                {"refused_total", context_.metrics().connections_rejected.value()}});
-    return;
-  }
+  return *free_.back();
+}
+
+void Clients::add(Connection& connection) {
   free_.pop_back();
-  connection.open(*id, socket.listener, context_.env().clock.now());
   connections_.push_back(connection);
   ++open_;
   context_.metrics().connections.set(static_cast<std::int64_t>(open_));
+}
+
+void Clients::report_rejection(Errc cause) {
+  context_.metrics().connections_rejected.add();
+  context_.limits().reject(Limit::connections, "a new connection");
+  context_.log().log_limited(context_.client_limiter(), obs::LogLevel::warn, "connection_refused",
+                             {{"cause", cause},
+                              {"open", open_},
+                              {"fix", "raise tuning.limits.connections_max or close idle clients"},
+                              {"refused_total", context_.metrics().connections_rejected.value()}});
+}
+
+void Clients::attach(MovingConnection& moving) {
+  Connection& connection = next_free();
+  const auto id = context_.env().net.reattach(std::move(moving.stream), connection);
+  if (!id) return report_rejection(id.error());
+  add(connection);
+  connection.attach(*id, moving);
+  close_if_outdated(connection);  // the user may have changed while the connection was on no core
+}
+
+void Clients::adopt(io::AcceptedSocket socket) {
+  Connection& connection = next_free();
+  const auto id = context_.env().net.adopt(socket, connection);
+  if (!id) return report_rejection(id.error());
+  add(connection);
+  connection.open(*id, socket.listener, context_.env().clock.now());
   const Nanos wait = broker_.quotas().reject_connection(connection.client().host);
   if (wait == 0) return;
   context_.metrics().connections_throttled.add();
@@ -65,6 +87,11 @@ ClientHistory Clients::connected() {
 
 void Clients::forget(Connection& connection) {
   if (connection.listener() == ListenerId(0)) connection.add_to(closed_, false);
+  remove(connection);
+}
+
+void Clients::remove(Connection& connection) {
+  mover_.forget(connection);
   connection.ListNode<Connection>::unlink();
   free_.push_back(&connection);
   --open_;
@@ -87,6 +114,7 @@ void Clients::watch_idle() {
 }
 
 void Clients::do_work(Nanos now) {
+  mover_.do_work(now);
   // A quota may have been raised or removed. If not, the next response throttles its connection again.
   if (const auto version = context_.cluster().quotas_version(); version != quotas_version_) {
     quotas_version_ = version;
@@ -105,16 +133,18 @@ void Clients::do_work(Nanos now) {
 
 void Clients::close_outdated_sessions() {
   if (!std::exchange(users_changed_, false)) return;
-  connections_.for_each([this](Connection& connection) {
-    const Claim* const login = connection.login().done.get();
-    if (login == nullptr || broker_.authenticator().holds(*login)) return;
-    context_.log().log_limited(
-        context_.client_limiter(), obs::LogLevel::info, "client_closed",
-        {{"reason", "the user was changed or deleted, so the client must authenticate again"},
-         {"client", connection.client().address},
-         {"user", cut(login->user.name, 100)}});
-    connection.end();
-  });
+  connections_.for_each([this](Connection& connection) { close_if_outdated(connection); });
+}
+
+void Clients::close_if_outdated(Connection& connection) {
+  const Claim* const login = connection.login().done.get();
+  if (login == nullptr || broker_.authenticator().holds(*login)) return;
+  context_.log().log_limited(
+      context_.client_limiter(), obs::LogLevel::info, "client_closed",
+      {{"reason", "the user was changed or deleted, so the client must authenticate again"},
+       {"client", connection.client().address},
+       {"user", cut(login->user.name, 100)}});
+  connection.end();
 }
 
 void Clients::evict_stalled(Nanos now) {
@@ -138,6 +168,25 @@ void Clients::evict_stalled(Nanos now) {
          {"evictions_total", context_.metrics().evictions.value()}});
     connection.close();
   });
+}
+
+// The cores respond at different times, so they can miss a moving connection or list it twice. The digests
+// reveal both cases, and the function then starts over.
+void collect_clients(Router& router, ClientHistory (Clients::*list)(),
+                     std::function<void(ClientHistory)> done) {
+  ask_every_core(
+      router,
+      [list](Broker& target) {
+        return std::pair((target.clients().*list)(), target.clients().mover().transfer_digest());
+      },
+      [&router, list, done = std::move(done)](const auto& cores) {
+        std::uint64_t digest = 0;
+        for (const auto& core : cores) digest ^= core.answer.second;
+        if (digest != 0) return collect_clients(router, list, done);
+        ClientHistory all;
+        for (const auto& core : cores) all.add(core.answer.first);
+        done(std::move(all));
+      });
 }
 
 }  // namespace esc::broker

@@ -81,15 +81,9 @@ Connection::~Connection() {
   if (memory_waiter_.linked()) memory_waiter_.unlink();
 }
 
-void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
+void Connection::reset(io::ConnectionId id, ListenerId listener) {
   id_ = id;
   listener_ = listener;
-  const ListenerRules rules = context_.options().rules_of(listener);
-  client_ = {.address = context_.env().net.peer_address(id), .administrator = rules.of_administrators};
-  client_.host = host_of(client_.address);
-  if (rules.of_administrators) client_.principal = kSocketPrincipal;
-  login_ = {.missing = rules.requires_authentication && !rules.of_administrators};
-  may_show_certificate_ = rules.takes_certificates;
   closing_ = receive_paused_ = sending_ = streamed_ = discards_input_ = lingers_ = is_librdkafka = false;
   prefix_bytes_ = frame_bytes_ = lead_bytes_ = partial_used_ = request_count_ = responses_in_send_ = 0;
   request_bytes_ = 0;
@@ -97,7 +91,18 @@ void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
   search_since = end_at_ = held_until_ = 0;
   quotas.reset();
   labels_.reset();
-  has_sent_request_ = false;
+  affinity_.reset();
+  has_sent_request_ = may_show_certificate_ = moving_ = false;
+}
+
+void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
+  reset(id, listener);
+  const ListenerRules rules = context_.options().rules_of(listener);
+  client_ = {.address = context_.env().net.peer_address(id), .administrator = rules.of_administrators};
+  client_.host = host_of(client_.address);
+  if (rules.of_administrators) client_.principal = kSocketPrincipal;
+  login_ = {.missing = rules.requires_authentication && !rules.of_administrators};
+  may_show_certificate_ = rules.takes_certificates;
   opened_at_ = last_progress_ = now;
   watch_idle();
 }
@@ -196,11 +201,12 @@ void Connection::report_rejected_certificate() {
   context_.audit().note(client_, {.act = "login", .result = "refused", .detail = cause});
 }
 
+void Connection::pause_receive() {
+  if (!std::exchange(receive_paused_, true)) context_.env().net.pause_receive(id_);
+}
+
 void Connection::stall(ByteView rest, io::ReceiveLoan loan) {
-  if (!receive_paused_) {
-    receive_paused_ = true;
-    context_.env().net.pause_receive(id_);
-  }
+  pause_receive();
   if (stalled_.full()) {  // too much data arrived after the pause, so disconnect
     request_manager_.release_loan(loan);
     close();
@@ -452,7 +458,7 @@ void Connection::retry() {
     request_manager_.release_loan(first.loan);
     stalled_.erase_at(0);
   }
-  if (receive_paused_ && !closing_ && held_until_ == 0) {
+  if (receive_paused_ && !closing_ && held_until_ == 0 && !pauses_for_move()) {
     receive_paused_ = false;
     context_.env().net.resume_receive(id_);
   }
@@ -487,6 +493,7 @@ void Connection::send_responses() {
     on_sent();
     return;
   }
+  if (moving_ && pauses_for_move()) pause_receive();  // before the client can send its next request
   sending_ = true;
   context_.env().net.send(id_, alone);
 }
@@ -496,6 +503,7 @@ void Connection::on_sent() {
   last_progress_ = context_.env().clock.now();
   bool close_now = false;
   const bool may_reset = !lingers_ || sending_bytes_ == 0;  // a reset could discard the last response
+  const std::uint64_t pending_bytes = request_bytes_;
   for (; responses_in_send_ > 0; --responses_in_send_) {
     Request& request = requests_.pop_front();
     --request_count_;
@@ -510,6 +518,10 @@ void Connection::on_sent() {
     // with the end of TLS. So the connection discards its input for a moment.
     held_until_ = 0;
     end_after(kLastWords);
+  }
+  if (affinity_ != nullptr) {
+    affinity_->count_exchange(pending_bytes - request_bytes_ + sending_bytes_);
+    broker_.clients().mover().consider(*this);
   }
   send_responses();
   start_first();
@@ -583,10 +595,7 @@ void Connection::end_after(Nanos wait) {
 void Connection::hold(Nanos until) {
   if (closing_ || discards_input_ || until <= held_until_ || context_.shutting_down()) return;
   held_until_ = until;
-  if (!receive_paused_) {
-    receive_paused_ = true;
-    context_.env().net.pause_receive(id_);
-  }
+  pause_receive();
   watch_idle();
 }
 

@@ -9,12 +9,14 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
 
 #include "authentication.h"
 #include "client_history.h"
+#include "core_affinity.h"
 #include "esc/base/fixed_vector.h"
 #include "esc/base/intrusive_list.h"
 #include "esc/broker/broker.h"
@@ -26,6 +28,25 @@ namespace esc::broker {
 
 class FetchSession;
 class ProduceStream;
+
+// The state of a connection between two cores. It refers to no memory of either core.
+struct MovingConnection {
+  MovingConnection();
+  ~MovingConnection();
+
+  io::DetachedConnection stream;
+  ListenerId listener;
+  ClientIdentity client;
+  Authentication login;
+  std::unique_ptr<ClientHistory::Labels> labels;
+  std::unique_ptr<ClientQuotas> quotas;
+  std::unique_ptr<CoreAffinity> affinity;
+  std::unique_ptr<FetchSession> fetch_session;
+  Nanos opened_at = 0;
+  Nanos last_progress = 0;
+  Nanos search_since = 0;
+  bool is_librdkafka = false;
+};
 
 class Connection : public io::ConnectionHandler, public ListNode<Connection> {
  public:
@@ -105,6 +126,26 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   // Returns true if the connection or its oldest request had a long wait for memory.
   [[nodiscard]] bool is_late();
 
+  // --- moving to another core, implemented in connection_detach.cpp ---
+  //
+  // Counts the cores that serve a Produce or Fetch request. `parts` is indexed by core.
+  template <class Parts, class Used>
+  void count_calls(const Parts& parts, Used used) {
+    if (parts.size() == 1) return;
+    for (std::uint32_t core = 0; core < parts.size(); ++core) {
+      if (std::invoke(used, parts[core])) count_call(CoreId(core));
+    }
+  }
+  // Returns the counts. A call must have been counted.
+  [[nodiscard]] CoreAffinity& affinity() { return *affinity_; }
+  // Starts or continues to drain the connection. Once it has no request and no unprocessed input, returns its
+  // state and leaves this object unused. Until then it returns null, and the caller must call it in each loop
+  // iteration or call cancel_move().
+  [[nodiscard]] std::unique_ptr<MovingConnection> try_detach();
+  void cancel_move();
+  // Works like open(), but takes the state from `moving`.
+  void attach(io::ConnectionId id, MovingConnection& moving);
+
  private:
   // Received bytes that cannot be processed yet, and the receive buffer that holds them.
   struct Stalled {
@@ -112,6 +153,10 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
     io::ReceiveLoan loan;
   };
 
+  void reset(io::ConnectionId id, ListenerId listener);
+  void count_call(CoreId core);
+  [[nodiscard]] bool pauses_for_move();
+  void pause_receive();
   // Consumes as much of `bytes` as possible and returns the rest.
   ByteView consume(ByteView bytes, io::ReceiveLoan loan);
   [[nodiscard]] bool may_start_request() const;
@@ -143,6 +188,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   ClientIdentity client_;
   Authentication login_;
   std::unique_ptr<ClientHistory::Labels> labels_;  // null if ClientHistory omits this connection
+  std::unique_ptr<CoreAffinity> affinity_;         // null until a call is counted
+  bool moving_ = false;                            // the connection is being drained for a move
   bool has_sent_request_ = false;
   // True if the connection must check for a client certificate when the first data arrives.
   bool may_show_certificate_ = false;

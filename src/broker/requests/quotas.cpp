@@ -82,7 +82,9 @@ void Quotas::recognize(Connection& client, std::string_view client_id) {
                      known->client_id == client_id;
   if (holds) return;
   const bool is_new = known == nullptr;
+  const bool produced_before_move = !is_new && known->version == 0 && known->has_produced;
   client.quotas = find(client.client(), client_id);
+  client.quotas->has_produced = produced_before_move;
   if (is_new)
     delay_responses(client, throttle_for(QuotaKind::request_time, debt(&client, QuotaKind::request_time)));
 }

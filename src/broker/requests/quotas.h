@@ -62,10 +62,16 @@ struct ClientQuotas {
     std::shared_ptr<SharedMeter> meter{};  // null if no quota of this kind applies
     double rate = 0;
   };
-  std::uint64_t version = 0;  // quotas_version() at the time of the lookup
+  std::uint64_t version = 0;  // quotas_version() at the time of the lookup, or 0 after drop_meters()
   std::string client_id{};
   std::array<CoreShare, kQuotaKeys.size()> shares{};  // by QuotaKind
   bool has_produced = false;
+
+  // Releases the meters, which belong to one core. The next request looks them up again.
+  void drop_meters() {
+    version = 0;
+    shares = {};
+  }
 };
 
 class Quotas {

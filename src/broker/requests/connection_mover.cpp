@@ -1,0 +1,127 @@
+#include "connection_mover.h"
+
+#include "../fetch/fetch_session.h"
+#include "clients.h"
+#include "connection.h"
+
+namespace esc::broker {
+namespace {
+
+constexpr Nanos kDrainForMoveMax = kSecond;  // longer than the default long poll of a consumer
+
+std::size_t session_bytes_of(const FetchSession* session) {
+  return session == nullptr ? 0 : session->bytes();
+}
+
+}  // namespace
+
+ConnectionMover::ConnectionMover(Broker& broker)
+    : broker_(broker), context_(broker.context()), load_(context_.started_at()) {}
+
+ConnectionMover::~ConnectionMover() = default;
+
+void ConnectionMover::do_work(Nanos now) {
+  if (load_.is_due(now)) load_.sample(context_.env().net.usage(), now);
+  if (phase_ == Phase::draining) drain(now);
+}
+
+// --- the source ---
+
+template <void (ConnectionMover::*run)(ConnectionMover::MoveCall&), void (ConnectionMover::*done)()>
+void ConnectionMover::send() {
+  call_.run = [](Call& call, Broker& target) {
+    (target.clients().mover().*run)(static_cast<MoveCall&>(call));
+    target.context().router().reply(call);
+  };
+  call_.done = [](Call&, Broker& source) { (source.clients().mover().*done)(); };
+  context_.router().send(call_);
+}
+
+void ConnectionMover::consider(Connection& connection) {
+  if (!idle() || context_.shutting_down()) return;
+  const auto window = connection.affinity().finish_window(context_.env().clock.now());
+  if (!window) return;
+  const CoreId self = context_.router().self();
+  CoreId target = window->preferred.value_or(self);
+  // Connections that moved here under a light load may have become busy since.
+  if (load_.is_overloaded() && connection.affinity().home() != self) target = connection.affinity().home();
+  if (target == self) return;
+  phase_ = Phase::offering;
+  connection_ = &connection;
+  call_.target = target;
+  call_.connection_load = window->load;
+  call_.source_load = load_.value();
+  call_.source_connections = broker_.clients().count();
+  call_.session_bytes = session_bytes_of(connection.fetch_session);
+  send<&ConnectionMover::receive_offer, &ConnectionMover::finish_offer>();
+}
+
+void ConnectionMover::forget(const Connection& connection) {
+  if (connection_ != &connection) return;
+  connection_ = nullptr;
+  if (phase_ == Phase::draining) phase_ = Phase::idle;
+}
+
+void ConnectionMover::finish_offer() {
+  phase_ = Phase::idle;
+  if (connection_ == nullptr || !call_.accepted) return;
+  phase_ = Phase::draining;
+  drain_deadline_ = context_.env().clock.now() + kDrainForMoveMax;
+  connection_->affinity().back_off();
+}
+
+void ConnectionMover::drain(Nanos now) {
+  if (now >= drain_deadline_ || context_.shutting_down()) {
+    phase_ = Phase::idle;
+    return connection_->cancel_move();
+  }
+  call_.connection = connection_->try_detach();
+  if (call_.connection == nullptr) return;
+  phase_ = Phase::transferring;
+  broker_.clients().remove(*connection_);
+  load_.add(-call_.connection_load);
+  call_.session_bytes = session_bytes_of(call_.connection->fetch_session.get());
+  call_.catalog_index = context_.cluster().catalog().applied();
+  call_.transfer_id = context_.env().prng.next();
+  transfer_digest_ ^= call_.transfer_id;
+  send<&ConnectionMover::receive_transfer, &ConnectionMover::finish_transfer>();
+}
+
+void ConnectionMover::finish_transfer() {
+  phase_ = Phase::idle;
+  if (call_.connection == nullptr) return;
+  load_.add(call_.connection_load);
+  attach(call_);
+}
+
+// --- the target ---
+
+// The node assigns new connections to the cores in turn, and a full core rejects them. Moves must therefore
+// not bring one core much closer to its limit than the others.
+void ConnectionMover::receive_offer(MoveCall& call) {
+  const std::size_t surplus_max = context_.options().connections_max / 16;
+  call.accepted = has_room(call) && broker_.clients().count() <= call.source_connections + surplus_max &&
+                  load_.can_take(call.connection_load, call.source_load);
+  if (call.accepted) load_.add(call.connection_load);
+}
+
+// A core with an older catalog would apply users and ACLs that the client has already seen replaced.
+void ConnectionMover::receive_transfer(MoveCall& call) {
+  if (!has_room(call) || context_.cluster().catalog().applied() < call.catalog_index) return;
+  context_.metrics().connections_moved.add();
+  attach(call);
+}
+
+bool ConnectionMover::has_room(const MoveCall& call) const {
+  return !context_.shutting_down() && !broker_.request_manager().is_under_pressure() &&
+         context_.env().net.usage().connections < context_.options().connections_max / 2 &&
+         broker_.fetch_sessions().has_room(call.session_bytes);
+}
+
+void ConnectionMover::attach(MoveCall& call) {
+  transfer_digest_ ^= call.transfer_id;
+  broker_.clients().attach(*call.connection);
+  call.connection.reset();
+}
+
+}  // namespace esc::broker
