@@ -96,7 +96,8 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
     return {
         .operations = stats_.receives + stats_.send_ops + stats_.disk_ops,
         .bytes = stats_.received_bytes + stats_.sent_bytes + stats_.disk_read_bytes + stats_.disk_write_bytes,
-        .connections = net_.connections_open()};
+        .connections = net_.connections_open(),
+        .busy = busy_};
   }
   void reset_on_close(ConnectionId connection) override { net_.reset_on_close(connection); }
   std::uint64_t acknowledged_bytes(ConnectionId connection) override {
@@ -125,7 +126,8 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   std::uint32_t disk_writes_in_flight() const override { return disk_.writes_in_flight(); }
 
  private:
-  void submit_and_maybe_wait(Nanos wait_until, bool work_waits);
+  // Returns the time at which the wait began, or 0 if the loop did not wait.
+  Nanos submit_and_maybe_wait(Nanos wait_until, bool work_waits);
   std::uint32_t dispatch_completions();
   void dispatch(const Completion& completion);
   void listen_for_wakes();
@@ -136,6 +138,8 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   const LoopOptions options_;
   LoopStats stats_;
   Nanos now_;
+  Nanos busy_ = 0;
+  bool had_work_ = false;  // the previous poll() handled an event
   int wake_fd_ = -1;
   std::uint64_t wake_value_ = 0;  // target of the eventfd read
   // The engines are declared last, so they are destroyed before the ring and timers that they use.
@@ -215,8 +219,8 @@ std::uint32_t UringLoopImpl::poll(Nanos wait_until) {
   ++stats_.polls;
   std::uint32_t work = net_.run_deferred(now_);
   if (port_ != nullptr) port_->flush();
-  submit_and_maybe_wait(wait_until, work > 0);
-  now_ = read_clock(CLOCK_MONOTONIC);
+  const Nanos waited_from = submit_and_maybe_wait(wait_until, work > 0);
+  const Nanos previous = std::exchange(now_, read_clock(CLOCK_MONOTONIC));
   if (port_ != nullptr) work += take_datagrams();
   work += dispatch_completions();
   const std::uint32_t fired = timers_.fire_due(now_);
@@ -224,6 +228,12 @@ std::uint32_t UringLoopImpl::poll(Nanos wait_until) {
   if (may_poll_cards_ && options_.polls_card != nullptr) options_.polls_card->set(cards_.seen(now_) ? 1 : 0);
   work += fired;
   work += net_.run_deferred(now_);
+  if (waited_from != 0) {
+    busy_ += waited_from - previous;
+  } else if (had_work_ || work > 0) {
+    busy_ += now_ - previous;
+  }
+  had_work_ = work > 0;
   if (work == 0 && options_.spin_yield && disk_.writes_in_flight() > 0) {
     ++stats_.spin_yields;
     ::sched_yield();
@@ -231,21 +241,23 @@ std::uint32_t UringLoopImpl::poll(Nanos wait_until) {
   return work;
 }
 
-void UringLoopImpl::submit_and_maybe_wait(Nanos wait_until, bool work_waits) {
+Nanos UringLoopImpl::submit_and_maybe_wait(Nanos wait_until, bool work_waits) {
   const Nanos deadline = std::min(wait_until, timers_.next_deadline());
   if (!work_waits && deadline > now_) {
     // Read the clock again, because now() predates the caller's work in this iteration.
-    const Nanos wait_ns = deadline - read_clock(CLOCK_MONOTONIC);
+    const Nanos start = read_clock(CLOCK_MONOTONIC);
+    const Nanos wait_ns = deadline - start;
     if (wait_ns > 0) {
       ++stats_.waits;
       if (port_ != nullptr) listen_for_datagrams();
       const bool naps = port_ != nullptr && port_->descriptor() < 0;
-      return ring_.submit_and_wait(1 + net_.make_sends_quiet(),
-                                   std::min(wait_ns, naps ? kNap : options_.sleep_max),
-                                   disk_.in_flight() > 0);
+      ring_.submit_and_wait(1 + net_.make_sends_quiet(), std::min(wait_ns, naps ? kNap : options_.sleep_max),
+                            disk_.in_flight() > 0);
+      return start;
     }
   }
   ring_.submit_and_collect();
+  return 0;
 }
 
 std::uint32_t UringLoopImpl::dispatch_completions() {

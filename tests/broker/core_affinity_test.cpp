@@ -52,6 +52,14 @@ TEST(CoreLoad, a_busy_core_takes_connections_only_from_a_busier_core) {
   EXPECT_TRUE(load.can_take(0.1, 0.8));
 }
 
+TEST(CoreLoad, a_core_that_computes_is_busy_despite_little_io) {
+  CoreLoad load(0);
+  load.sample({.operations = 10'000, .busy = 800 * kMillisecond}, kSecond);
+  EXPECT_TRUE(load.is_overloaded());
+  EXPECT_FALSE(load.can_take(0.01, 0.5));
+  EXPECT_NEAR(load.of_connection(estimate_load(2'500, 0, kSecond)), 0.2, 0.001);
+}
+
 TEST(CoreLoad, a_moved_connection_counts_until_a_whole_sample_includes_it) {
   CoreLoad load(0);
   load.add(0.3);

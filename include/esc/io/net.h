@@ -35,6 +35,8 @@ struct LoopUsage {
   std::uint64_t operations = 0;   // completed since the loop was created
   std::uint64_t bytes = 0;        // transferred by those operations
   std::uint32_t connections = 0;  // connection slots in use
+  // The time outside waits and idle polls. It omits the work that the kernel does during a wait.
+  Nanos busy = 0;
 };
 
 class Net : public Streams {

@@ -49,7 +49,7 @@ void ConnectionMover::consider(Connection& connection) {
   phase_ = Phase::offering;
   connection_ = &connection;
   call_.target = target;
-  call_.connection_load = window->load;
+  call_.connection_load = load_.of_connection(window->load);
   call_.source_load = load_.value();
   call_.source_connections = broker_.clients().count();
   call_.session_bytes = session_bytes_of(connection.fetch_session);

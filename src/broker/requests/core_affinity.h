@@ -1,7 +1,7 @@
 // The measurements and rules that decide whether a connection moves to another core (docs/decisions/0056).
 //
-// A load is an estimated fraction of one core's time. It derives from I/O counts, because the CPU time of a
-// core that busy-polls is always 100%.
+// A load is a fraction of one core's time. The loop's busy time omits most of the kernel's work, and an
+// estimate from I/O counts omits computation, so the load of a core is the larger of the two.
 #pragma once
 
 #include <algorithm>
@@ -29,9 +29,10 @@ class CoreLoad {
 
   [[nodiscard]] bool is_due(Nanos now) const { return now - sampled_at_ >= kSecond; }
   void sample(const io::LoopUsage& usage, Nanos now) {
-    value_ =
-        estimate_load(usage.operations - last_.operations, usage.bytes - last_.bytes, now - sampled_at_) +
-        std::exchange(moved_, 0);
+    const Nanos elapsed = now - sampled_at_;
+    estimated_ = estimate_load(usage.operations - last_.operations, usage.bytes - last_.bytes, elapsed);
+    measured_ = static_cast<double>(usage.busy - last_.busy) / static_cast<double>(elapsed);
+    value_ = std::max(estimated_, measured_) + std::exchange(moved_, 0);
     last_ = usage;
     sampled_at_ = now;
   }
@@ -41,6 +42,10 @@ class CoreLoad {
     moved_ += load;
   }
   [[nodiscard]] double value() const { return value_; }
+  // Returns the load of one of this core's connections, which is at least its share of the busy time.
+  [[nodiscard]] double of_connection(double estimate) const {
+    return std::max(estimate, estimate < estimated_ ? measured_ * estimate / estimated_ : measured_);
+  }
   [[nodiscard]] bool is_overloaded() const { return value_ > kOverloaded; }
   // Returns true if this core, after taking the connection, is lightly loaded or no busier than the source.
   [[nodiscard]] bool can_take(double connection, double source) const {
@@ -53,6 +58,8 @@ class CoreLoad {
 
   io::LoopUsage last_;
   Nanos sampled_at_;
+  double estimated_ = 0;
+  double measured_ = 0;
   double value_ = 0;
   double moved_ = 0;
 };
@@ -62,7 +69,7 @@ class CoreAffinity {
  public:
   struct Summary {
     std::optional<CoreId> preferred{};  // the core that received at least three quarters of the calls
-    double load = 0;                    // the load of the connection's network I/O
+    double load = 0;                    // the estimate for the connection's network I/O
   };
 
   CoreAffinity(CoreId home, std::uint32_t cores, MoveWindow window, Nanos now)
