@@ -41,6 +41,8 @@ class Comparison:
         runs = self.runs[name]
         if not all(runs):
             return "failed"
+        if any("p99_us" not in run for run in runs):  # no record that was due in the measured interval was acknowledged
+            return NOT_SUSTAINED
         return "" if 2 * sum(sustained(run, self.rate) for run in runs) > len(runs) else NOT_SUSTAINED
 
 
@@ -68,12 +70,13 @@ def table(comparison: Comparison, nodes: int) -> str:
     columns = {"events_per_s": "Records/s", **(LATENCIES if comparison.rate else {"consumed_events_per_s": "Consumed/s"}),
                "server_cpu_us_per_event": "Server CPU per record", "server_rss_peak_mb": "Memory per node", "bench_cores": "Client CPUs"}
     units = {"server_cpu_us_per_event": " µs", "server_rss_peak_mb": " MB"}
-    metrics = [metric for metric in columns if all(metric in run for runs in comparison.runs.values() for run in runs if run)]
+    complete = [run for runs in comparison.runs.values() for run in runs if "p99_us" in run]
+    metrics = [metric for metric in columns if all(metric in run for run in complete)]
     rows = [["System", "Acknowledged record", *(columns[metric] for metric in metrics)], ["---", "---", *["---:"] * len(metrics)]]
     for name in comparison.systems():
         problem, cells = comparison.problem(name), []
         for metric in metrics:
-            if problem == "failed" or (problem and metric in LATENCIES):
+            if any(metric not in run for run in comparison.runs[name]) or (problem and metric in LATENCIES):
                 cells.append("–")
             else:
                 value = comparison.median(name, metric)
@@ -124,7 +127,7 @@ def panel(comparison: Comparison, top: int) -> list[str]:
         y = top + row * ROW
         parts.append(text(16, y, SYSTEMS[name].title))
         if name in values:
-            width = max(BAR_MAX * values[name] / max(values.values()), 1)
+            width = max(BAR_MAX * values[name] / (max(values.values()) or 1), 1)
             label = f"{figure(values[name] / 1e3)} ms" if comparison.rate else figure(values[name])
             parts += [bar(BAR_LEFT, y, width, SYSTEMS[name]), text(BAR_LEFT + width + 8, y, label)]
         else:

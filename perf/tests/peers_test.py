@@ -71,6 +71,15 @@ class Tables(unittest.TestCase):
         self.assertEqual(table(Comparison("Load", 0, runs={"kafka": [run(consumed_events_per_s=800)]}), 3).splitlines()[-1],
                          "| Kafka 4.4, as shipped | Page caches of the in-sync replicas | 1,000 | 800 |")
 
+    def test_a_run_without_latencies_has_not_sustained_the_rate(self) -> None:
+        behind = {"events_per_s": 10.0, "unfinished_events": 5000.0}
+        comparison = Comparison("load", 1000, runs={"escd": [run()] * 3, "kafka": [run(), run(), behind]})
+        self.assertIn("2.00 ms", table(comparison, 1))
+        self.assertEqual(check_targets(comparison, {"p99_us_max": 0.8}), [("The targets cannot be checked (kafka: rate not sustained).", False)])
+
+    def test_the_chart_accepts_a_throughput_of_zero(self) -> None:
+        self.assertIn(">0.00<", chart([Comparison("load", 0, runs={"escd": [run(0)]})], []))
+
     def test_the_best_trial_sustains_the_rate_with_the_lowest_latency(self) -> None:
         ascending = [run(500, 1), run(900, 5), run(p99=3000), run(p99=2000)]
         self.assertEqual(sorted(ascending, key=lambda each: rank(each, 1000), reverse=True), list(reversed(ascending)))
