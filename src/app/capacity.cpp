@@ -3,13 +3,10 @@
 #include <algorithm>
 
 #include "data_directory.h"
+#include "esc/broker/raft_group_sizing.h"
 #include "esc/io/posix_files.h"
 
 namespace esc::app {
-namespace {
-
-// Each Raft group has its own WAL and peer connections, so more of them make writes and messages smaller.
-constexpr std::uint32_t kClusterGroupsRecommendedMax = 12;
 
 std::uint32_t expected_raft_groups(const Config& config, std::uint32_t cores) {
   if (!config.data_dir.empty()) {
@@ -17,17 +14,18 @@ std::uint32_t expected_raft_groups(const Config& config, std::uint32_t cores) {
     const auto stored = read_identity(files, config.data_dir).value_or(std::nullopt);
     if (stored) return stored->groups;
   }
-  return config.groups != 0 ? config.groups : default_raft_groups(config, cores);
+  if (config.groups != 0) return config.groups;
+  const std::uint32_t first = default_raft_groups(config, cores);
+  const auto nodes = static_cast<std::uint32_t>(config.cluster.nodes.size());
+  return nodes < 2 ? first : broker::raft_groups_for(first, cores, nodes);
 }
-
-}  // namespace
 
 std::vector<topo::UnusedPart> unused_capacity(const Config& config, const topo::Topology& topology,
                                               const topo::Plan& plan) {
   return topo::find_unused(
       topology, placement_request(config), plan,
       {.actual = expected_raft_groups(config, static_cast<std::uint32_t>(plan.cores.size())),
-       .recommended_max = config.cluster.configured() ? kClusterGroupsRecommendedMax : topo::kCoresMax});
+       .recommended_max = config.cluster.configured() ? broker::kRaftGroupsRecommendedMax : topo::kCoresMax});
 }
 
 Finding evaluate_unused(const topo::UnusedPart& part) {

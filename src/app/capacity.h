@@ -11,8 +11,11 @@
 
 namespace esc::app {
 
-// Returns the idle parts of the machine. The number of Raft groups comes from the data directory or, before
-// the first start, from the configuration.
+// Returns the number of Raft groups in the data directory. Before the first start, it returns the number that
+// a new cluster of equal machines gets.
+[[nodiscard]] std::uint32_t expected_raft_groups(const Config& config, std::uint32_t cores);
+
+// Returns the idle parts of the machine.
 [[nodiscard]] std::vector<topo::UnusedPart> unused_capacity(const Config& config,
                                                             const topo::Topology& topology,
                                                             const topo::Plan& plan);

@@ -336,11 +336,12 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(text(ESC_KEY(wal_dir),
                       "Directory of the write-ahead logs (WAL). Set it to keep them on a separate disk. If "
                       "empty, the node uses data_dir."));
-  keys.push_back(
-      number("raft_groups", ESC_FIELD(groups), KeyKind::count, 0, 256,
-             "Number of Raft groups in a new cluster. Use the same value on all nodes. The value 0 selects 3 "
-             "in a cluster, and one per data core on a single node. A node that joins later adopts the "
-             "cluster's number. To increase the number, run esctl cluster raft-groups."));
+  keys.push_back(number(
+      "raft_groups", ESC_FIELD(groups), KeyKind::count, 0, 256,
+      "Number of Raft groups in a new cluster. Use the same value on all nodes. With the value 0, a single "
+      "node gets one per data core. A cluster gets 3 or, if all nodes have more data cores, one per data "
+      "core of the smallest node, up to 12 and rounded up to a multiple of the nodes. A node that joins "
+      "later adopts the cluster's number. To increase the number, run esctl cluster raft-groups."));
   keys.push_back(number(ESC_KEY(node.id), KeyKind::count, 1, kInt32Max,
                         "Id of this node. It must be unique in the cluster."));
   keys.push_back(

@@ -275,14 +275,13 @@ Result<std::optional<IdentityFile>> DataDirectory::identify(const Config& config
 }
 
 Status DataDirectory::set_groups(const Config& config, std::uint32_t groups, std::uint32_t later_groups) {
+  const std::lock_guard lock(identity_file_mutex_);
   io::PosixFiles files;
   // Create the directories first, because a single node treats a missing one as data loss.
   for (std::uint32_t id = identity_.groups; id < groups; ++id) {
     const std::string directory = path_ + "/" + replica::group_directory(RaftGroupId(id));
     if (Status status = files.make_directories(directory); !status) return status;
   }
-  identity_.groups = groups;
-  identity_.later_groups = later_groups;
   return write_identity(files, path_,
                         {.cluster_id = identity_.cluster_id,
                          .node = config.node.id,

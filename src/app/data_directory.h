@@ -1,6 +1,7 @@
 // Locks the data directory for one process, and verifies that it belongs to this node and cluster.
 #pragma once
 
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -42,7 +43,8 @@ class DataDirectory {
   [[nodiscard]] const NodeIdentity& identity() const { return identity_; }
   // Returns true if the directory contained no data.
   [[nodiscard]] bool is_new() const { return is_new_; }
-  // Stores the cluster's number of Raft groups (see NodeIdentity). It takes effect at the next start.
+  // Stores the cluster's number of Raft groups (see NodeIdentity). identity() changes only at the next start.
+  // Any thread may call this function.
   [[nodiscard]] Status set_groups(const Config& config, std::uint32_t groups, std::uint32_t later_groups);
   // Writes the bound Kafka port to the file `kafka.port`, for scripts.
   void write_port(std::uint16_t port) const;
@@ -61,6 +63,7 @@ class DataDirectory {
   int lock_ = -1;
   NodeIdentity identity_;
   bool is_new_ = false;
+  std::mutex identity_file_mutex_;
 };
 
 }  // namespace esc::app

@@ -180,6 +180,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
       std::max(kMessageBytesLimit, broker.topic_defaults.max_message_bytes);
   broker.groups = identity.groups;
   broker.later_groups = identity.later_groups;
+  broker.automatic_group_count = config.groups == 0 && !identity.began_alone;
   broker.request_bytes_max = tuning.limits.request_bytes_max;
   broker.connection_requests_max = tuning.limits.connection_requests_max;
   broker.connection_bytes_max = tuning.limits.connection_bytes_max;
@@ -245,8 +246,6 @@ shard::ShardOptions shard_options(const Config& config, const NodeIdentity& iden
   const TuningConfig& tuning = config.tuning;
   shard::ShardOptions options;
   options.core = CoreId(core);
-  options.groups = identity.groups;
-  options.later_groups = identity.later_groups;
   if (plan.cores[core].pinned) options.cpu = plan.cores[core].cpu;
   options.idle = to_idle(plan.idle);
   options.idle_spin = Nanos{tuning.idle_spin_us} * kMicrosecond;
@@ -271,7 +270,6 @@ shard::ShardOptions shard_options(const Config& config, const NodeIdentity& iden
   for (const ClusterNode& node : config.cluster.nodes) {
     if (node.id != config.node.id) options.peers.push_back({node.id, node.peer.host, node.peer.port});
   }
-  options.takes_group_count = config.groups == 0 && !identity.began_alone;
   options.group = group_options(config, identity);
   options.broker = broker_options(config, identity);
   options.broker.nonce_entropy = random_bytes(32);

@@ -61,7 +61,6 @@ class Node {
   void on_progress();
   void report_whether_serving(std::uint32_t port);
   void watch_cores();
-  [[nodiscard]] Status take_groups();
   int finish();
 
   NodeParts parts_;
@@ -75,12 +74,12 @@ class Node {
 
 void Node::start_cores() {
   parts_.logger.set_synchronous(false);
-  for (std::uint32_t core = 0; core < parts_.shards.size(); ++core) {
+  for (std::uint32_t core = 0; core < parts_.node->shards().size(); ++core) {
     threads_.emplace_back([this, core] {
       const std::string name = "esc-core" + std::to_string(core);
       ::pthread_setname_np(::pthread_self(), name.c_str());
       use_own_arena();
-      parts_.shards[core]->run();
+      parts_.node->shards()[core]->run();
     });
   }
 }
@@ -109,17 +108,14 @@ void Node::stop(std::string_view signal) {
   log_.info("stopping", {{"signal", signal}});
   manager_.notify("STOPPING=1");
   parts_.state.store(ops::NodeState::stopping, std::memory_order_relaxed);
-  control_.stop.store(true, std::memory_order_release);  // pairs with the shards' acquire load
-  for (const auto& loop : parts_.loops) loop->wake();
+  if (parts_.node != nullptr) return parts_.node->stop();
+  control_.stop.store(true, std::memory_order_relaxed);
 }
 
 void Node::on_progress() {
   std::uint64_t count = 0;
   [[maybe_unused]] const auto drained = ::read(control_.main_wake_fd, &count, sizeof count);
-  const auto cores = static_cast<std::uint32_t>(parts_.shards.size());
-  if (control_.release_recovered(cores)) {
-    for (const auto& loop : parts_.loops) loop->wake();
-  }
+  parts_.node->release_recovered();
   const std::uint32_t port = control_.listen_port.load(std::memory_order_acquire);
   if (parts_.state.load(std::memory_order_relaxed) == ops::NodeState::starting && port != 0) {
     parts_.directory->write_port(static_cast<std::uint16_t>(port));
@@ -155,7 +151,7 @@ void Node::watch_cores() {
   std::vector<std::uint64_t> turns;
   // WAL recovery is one long event loop iteration, so it is not watched.
   if (control_.all_recovered.load(std::memory_order_relaxed)) {
-    for (const auto& shard : parts_.shards) turns.push_back(shard->turns());
+    for (const auto& shard : parts_.node->shards()) turns.push_back(shard->turns());
   }
   if (manager_.watch(steady_now(), turns)) return;
   log_.error(
@@ -165,7 +161,7 @@ void Node::watch_cores() {
 }
 
 void Node::supervise() {
-  const auto cores = static_cast<std::uint32_t>(parts_.shards.size());
+  const auto cores = static_cast<std::uint32_t>(parts_.node->shards().size());
   while (!control_.failed.load(std::memory_order_acquire) && !gives_up_start() &&
          control_.shards_stopped.load(std::memory_order_acquire) < cores) {
     pollfd waits[] = {{signal_fd_, POLLIN, 0}, {control_.main_wake_fd, POLLIN, 0}};
@@ -181,14 +177,6 @@ void Node::supervise() {
   }
 }
 
-// Stores the cluster's number of Raft groups in node.toml, if that number has changed.
-Status Node::take_groups() {
-  const std::uint32_t groups = control_.groups_wanted.load(std::memory_order_relaxed);
-  if (groups == 0) return {};
-  return parts_.directory->set_groups(parts_.config, groups,
-                                      control_.later_groups_wanted.load(std::memory_order_relaxed));
-}
-
 int Node::finish() {
   parts_.admin.reset();  // frees the port for a restart
   if (gives_up_start()) {
@@ -201,7 +189,7 @@ int Node::finish() {
     parts_.logger.set_synchronous(true);
     if (control_.restarts.load(std::memory_order_relaxed)) {
       log_.warn("starting_anew", {{"cause", control_.failure()}});
-      const Status changed = take_groups();
+      const Status changed = control_.prepare_restart();
       // DPDK's descriptors would keep the network card busy across exec.
       if (parts_.config.tuning.net.datagram_path == DatagramBackend::dpdk)
         ::close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
@@ -217,8 +205,6 @@ int Node::finish() {
   parts_.logger.set_synchronous(true);
   parts_.logger.drain();
   parts_.close_cores();
-  // If this fails, the node receives the number again after its next start.
-  static_cast<void>(take_groups().has_value());
   log_.info("stopped", {});
   return 0;
 }

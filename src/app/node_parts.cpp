@@ -157,7 +157,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
   const auto cores = static_cast<std::uint32_t>(plan.cores.size());
   const std::uint64_t descriptors = raise_descriptor_limit();
   const std::vector<replica::User> users = node_users(secret, config.cluster.previous_secret);
-  mesh = std::make_unique<shard::Mesh>(cores, kMeshCapacity, waker);
+  node = std::make_unique<shard::Node>(control, files, cores, kMeshCapacity);
   ports = open_datagram_path(config, plan, log);
   for (std::uint32_t core = 0; core < cores; ++core) {
     obs::Scope& metrics = registry.scope({{"cluster", identity.cluster_id}, {"core", std::to_string(core)}});
@@ -165,7 +165,6 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     if (core < ports.size()) of_loop.port = ports[core].get();
     auto loop = io::UringLoop::create(of_loop);
     if (!loop) return std::unexpected(std::move(loop.error()));
-    waker.add(**loop);
     loops.push_back(std::move(*loop));
     const std::string name = "core" + std::to_string(core);
     shard::ShardOptions options = shard_options(config, identity, plan, core);
@@ -176,8 +175,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     options.broker.node_users = users;
     if (config.oauth.configured()) options.broker.tokens = &*issuers;
     add_certificates(config, *certificates, options);
-    shards.push_back(std::make_unique<shard::Shard>(options, *loops.back(), files, *mesh, logger.source(name),
-                                                    metrics, control));
+    node->add_core(options, *loops.back(), logger.source(name), metrics);
   }
   const auto start_pool = [&](const char* name, std::uint32_t threads) {
     return std::make_unique<shard::SideThreadPool>(
@@ -185,6 +183,11 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
   };
   side_thread = start_pool("esc-side", plan.side_threads);
   control.side_thread = side_thread.get();
+  file_thread = start_pool("esc-files", 1);
+  control.file_thread = file_thread.get();
+  control.save_group_count = [this](replica::RaftGroupCount count) {
+    return directory->set_groups(config, count.groups, count.later);
+  };
   if (!certificates->in_use().empty()) {
     handshake_thread = start_pool("esc-tls", plan.side_threads);
     control.handshake_thread = handshake_thread.get();
@@ -264,7 +267,7 @@ void NodeParts::log_ready(std::uint32_t port) const {
                      {"admin", http},
                      {"data", config.data_dir},
                      {"profile", config.profile},
-                     {"cores", shards.size()},
+                     {"cores", plan.cores.size()},
                      {"groups", directory->identity().groups},
                      {"cluster_id", directory->identity().cluster_id},
                      {"name", config.node.name.empty() ? own_host_name() : config.node.name}});
@@ -272,8 +275,8 @@ void NodeParts::log_ready(std::uint32_t port) const {
 
 void NodeParts::close_cores() {
   // Stop these threads first. They may still use the shards' memory for clients that have disconnected.
-  for (auto* const thread : {&side_thread, &handshake_thread, &link_thread}) thread->reset();
-  shards.clear();
+  for (auto* const thread : {&side_thread, &handshake_thread, &link_thread, &file_thread}) thread->reset();
+  node.reset();
   loops.clear();
   // The socket is missing if the file system does not support sockets.
   static_cast<void>(files.remove(own_socket(config)).has_value());

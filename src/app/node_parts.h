@@ -14,7 +14,6 @@
 
 #include "data_directory.h"
 #include "esc/app/config.h"
-#include "esc/io/loop_waker.h"
 #include "esc/io/ports.h"
 #include "esc/io/posix_files.h"
 #include "esc/io/uring_loop.h"
@@ -25,7 +24,7 @@
 #include "esc/ops/history.h"
 #include "esc/ops/http_server.h"
 #include "esc/ops/pages.h"
-#include "esc/shard/shard.h"
+#include "esc/shard/node.h"
 #include "esc/shard/side_thread.h"
 #include "esc/topo/placement.h"
 #include "listener_certificates.h"
@@ -62,18 +61,17 @@ struct NodeParts {
   const std::shared_ptr<obs::HttpUsage> http_usage = std::make_shared<obs::HttpUsage>();
   shard::NodeControl control;
   io::PosixFiles files;
-  io::LoopWaker waker;
   std::optional<ListenerCertificates> certificates;  // set by open()
   std::optional<oauth::Issuers> issuers;             // set by open()
   std::atomic<ops::NodeState> state{ops::NodeState::starting};
   std::optional<NodeInspector> inspector;  // set by open()
   io::Ports ports;                         // the ports of the datagram path
   std::vector<std::unique_ptr<io::UringLoop>> loops;
-  std::unique_ptr<shard::Mesh> mesh;
-  std::vector<std::unique_ptr<shard::Shard>> shards;
+  std::unique_ptr<shard::Node> node;                   // set by open()
   std::unique_ptr<shard::SideThreadPool> side_thread;  // uses the shards' memory, so it is destroyed first
   std::unique_ptr<shard::SideThreadPool> handshake_thread;
   std::unique_ptr<shard::SideThreadPool> link_thread;
+  std::unique_ptr<shard::SideThreadPool> file_thread;
   std::unique_ptr<ops::HttpServer> admin;  // reads registry and state
 
  private:

@@ -8,8 +8,8 @@
 #include <limits>
 #include <utility>
 
+#include "capacity.h"
 #include "config_value.h"
-#include "data_directory.h"
 #include "descriptors.h"
 #include "esc/base/assert.h"
 #include "esc/wire/compression.h"
@@ -237,8 +237,7 @@ std::vector<Finding> evaluate_machine(const Config& config, const topo::Plan& pl
                                       const MachineFacts& facts) {
   const auto count = static_cast<std::uint32_t>(plan.cores.size());
   std::vector<Finding> findings{evaluate_kernel(facts), evaluate_io_uring(facts)};
-  const std::uint32_t usual = default_raft_groups(config, count);
-  const std::uint64_t logs = (config.groups == 0 ? usual : config.groups) * config.tuning.wal.bytes_max;
+  const std::uint64_t logs = expected_raft_groups(config, count) * config.tuning.wal.bytes_max;
   for (const StoragePlace& place : facts.places)
     findings.push_back(
         evaluate_place(place, place.key == "data_dir" && facts.places.size() > 1 ? 0 : logs, facts.user));

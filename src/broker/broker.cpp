@@ -52,6 +52,11 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
 
 Broker::~Broker() = default;
 
+void Broker::add_group(replica::RaftGroup& group) {
+  context_.add_group(group);
+  metadata_receiver_->on_group_added(group);
+}
+
 void Broker::adopt(io::AcceptedSocket socket) {
   clients_->adopt(socket);
 }

@@ -58,8 +58,8 @@ void start_controller(Broker& broker) {
   broker.controller().start();
 }
 
-std::optional<OtherRaftGroups> other_groups(Broker& broker) {
-  return broker.controller().other_groups();
+const replica::Catalog& committed_catalog(Broker& broker) {
+  return broker.controller().catalog();
 }
 
 std::optional<bool> has_users(const Broker& broker) {

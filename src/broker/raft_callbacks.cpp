@@ -132,6 +132,8 @@ void Broker::on_service(RaftGroupId group, NodeId from, peer::Service service, B
     case kServiceLevels: return controller_->upgrade().on_heard(payload);
     case kServiceCatalogKnown: return controller_->queue().known_at(from, Index(service.tag));
     case kServiceHome: return controller_->node_admin().on_address_report(from, payload);
+    case kServiceCoresRequest:
+    case kServiceCores: return controller_->sizing().on_service(from, service);
     case kServiceLease:
     case kServiceLeaseGiven: return controller_->authorization().on_service(from, service, payload);
     default: break;

@@ -60,6 +60,16 @@ Result<std::unique_ptr<RaftGroup>> RaftGroup::open(io::Env env, obs::LogSource l
   return std::unexpected(std::move(status.error()));
 }
 
+Result<std::unique_ptr<RaftGroup>> RaftGroup::open_new(io::Env env, obs::LogSource log,
+                                                       const RaftGroupOptions& options,
+                                                       RaftGroupObserver& listener, RaftGroupOwner& owner,
+                                                       std::unique_ptr<wal::Log> wal) {
+  auto parts = std::make_unique<RaftGroupParts>(env, log, options, listener, owner);
+  if (Status status = Recovery(*parts, {}).start_empty(std::move(wal)); !status)
+    return std::unexpected(std::move(status.error()));
+  return std::unique_ptr<RaftGroup>(new RaftGroup(std::move(parts)));
+}
+
 RaftGroup::RaftGroup(std::unique_ptr<RaftGroupParts> parts) : parts_(std::move(parts)) {}
 RaftGroup::~RaftGroup() = default;
 

@@ -41,11 +41,7 @@ Status Recovery::run() {
   context.recovering = false;
 
   const Nanos now = context.env.clock.now();
-  context.clock.begin(newest_time_, now);
-  parts_.log.release_through(checkpoint_.through);
-  parts_.checkpointer.recovered(checkpoint_.through, now);
-  open_links();
-  parts_.timekeeper.do_work(now);
+  activate(now);
   context.logger.info("group_recovered", {{"group", context.options.id},
                                           {"checkpoint", checkpoint_.through},
                                           {"last_index", last_index_},
@@ -54,6 +50,26 @@ Status Recovery::run() {
                                           {"partitions", parts_.partitions.list().size()},
                                           {"milliseconds", (now - started) / kMillisecond}});
   return {};
+}
+
+Status Recovery::start_empty(std::unique_ptr<wal::Log> wal) {
+  RaftGroupContext& context = parts_.context;
+  context.now = context.env.clock.now();
+  context.recovering = true;
+  parts_.log.open(std::move(wal));
+  if (Status status = open_membership({}); !status) return status;
+  start_core({});
+  context.recovering = false;
+  activate(context.now);
+  return {};
+}
+
+void Recovery::activate(Nanos now) {
+  parts_.context.clock.begin(newest_time_, now);
+  parts_.log.release_through(checkpoint_.through);
+  parts_.checkpointer.recovered(checkpoint_.through, now);
+  open_links();
+  parts_.timekeeper.do_work(now);
 }
 
 Status Recovery::load_checkpoint() {

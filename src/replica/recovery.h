@@ -17,6 +17,8 @@ class Recovery {
   Recovery(RaftGroupParts& parts, const std::function<void()>& pump) : parts_(parts), pump_(pump) {}
 
   [[nodiscard]] Status run();
+  // Starts a replica that has nothing to recover.
+  [[nodiscard]] Status start_empty(std::unique_ptr<wal::Log> wal);
 
  private:
   [[nodiscard]] Status load_checkpoint();
@@ -26,6 +28,7 @@ class Recovery {
   void start_core(const wal::RecoveryReport& report);
   [[nodiscard]] raft::Configuration initial_members() const;
   [[nodiscard]] bool votes_alone() const;
+  void activate(Nanos now);
   void open_links();
 
   [[nodiscard]] Status replay(const wal::RecoveredFrame& frame);

@@ -2,84 +2,48 @@
 
 #include <pthread.h>
 #include <sched.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include <algorithm>
 
 #include "esc/broker/lifecycle.h"
-#include "esc/replica/raft_group_directory.h"
 #include "esc/shard/side_thread.h"
 #include "peer_listener.h"
+#include "raft_group_growth.h"
 
 namespace esc::shard {
 namespace {
 
 constexpr std::uint32_t kMeshBudget = 256;  // messages per loop iteration
 constexpr Nanos kDrainTimeout = 5 * kSecond;
-// A follower needs room for the largest message besides its reserve, wherever the ring's buffer ends.
-constexpr std::uint64_t kRingFramesMin = 4;
 constexpr Nanos kSleepMax = 50 * kMillisecond;
 constexpr ListenerId kClientListener{0};
 constexpr Nanos kWithoutLeaders = kSecond;  // longer than elections take
 
 }  // namespace
 
-void NodeControl::wake_main() const {
-  if (main_wake_fd < 0) return;
-  const std::uint64_t one = 1;
-  [[maybe_unused]] const auto written = ::write(main_wake_fd, &one, sizeof one);
-}
-
-bool NodeControl::release_recovered(std::uint32_t cores) {
-  if (all_recovered.load(std::memory_order_relaxed) ||
-      shards_recovered.load(std::memory_order_acquire) < cores)
-    return false;
-  all_recovered.store(true, std::memory_order_release);  // pairs with the shards' acquire load
-  return true;
-}
-
-void NodeControl::fail(const std::string& what) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (failure_.empty()) failure_ = what;
-  }
-  failed.store(true, std::memory_order_release);  // pairs with the main thread's acquire load
-  wake_main();
-}
-
-std::string NodeControl::failure() {
-  const std::lock_guard lock(mutex_);
-  return failure_;
-}
-
-Shard::Shard(const ShardOptions& options, io::Loop& loop, io::Files& files, Mesh& mesh, obs::LogSource log,
-             obs::Scope& metrics, NodeControl& control)
+Shard::Shard(const ShardOptions& options, io::Loop& loop, Node& node, obs::LogSource log, obs::Scope& metrics)
     : options_(options),
       loop_(loop),
-      mesh_(mesh),
+      node_(node),
+      mesh_(node.mesh()),
       log_(log),
-      control_(control),
-      files_(files),
+      control_(node.control()),
       prng_(options.seed),
       links_(loop.transport(), loop, log,
              {.policy = options.peer_tls,
               .secret = options.cluster_secret,
               .previous_secret = options.previous_cluster_secret},
              [this](tls::Step& step) { give_away(control_.link_thread, step); }),
-      env_{loop, files_, loop, links_, loop, prng_},
-      quarantined_(
-          metrics.gauge("esc_put_aside_directories",
-                        "Quarantined directories of damaged Raft groups, counted when the node started.")),
-      datagram_metrics_(metrics),
-      broker_(env_of_clients(), log, metrics, options.broker, *this) {
+      env_{loop, node.files(), loop, links_, loop, prng_},
+      placement_(mesh_.cores()),
+      broker_(env_of_clients(), log, metrics, options.broker, *this),
+      groups_(options_, loop, env_, log, metrics, broker_, *this,
+              [this](replica::RaftGroup& group) { broker_.add_group(group); }) {
   outbox_.reserve(1024);
+  placement_.extend(options.broker.groups, leader_share());
 }
 
-Shard::~Shard() {
-  groups_.clear();
-  if (!arena_.empty()) ::munmap(arena_.data(), arena_.size());
-}
+Shard::~Shard() = default;
 
 // --- the mesh -----------------------------------------------------------------------------------------
 
@@ -129,7 +93,7 @@ void Shard::run_on_side_thread(SideThreadPool* thread, broker::SideCall& call) {
 std::uint32_t Shard::take_side_calls() {
   std::uint32_t work = 0;
   for (SideThreadPool* const thread :
-       {control_.side_thread, control_.handshake_thread, control_.link_thread}) {
+       {control_.side_thread, control_.handshake_thread, control_.link_thread, control_.file_thread}) {
     if (thread == nullptr) continue;
     for (broker::SideCall* call : thread->take(options_.core)) {
       call->done(*call, broker_);
@@ -197,8 +161,8 @@ void Shard::open_peer_listener() {
   if (options_.core != CoreId(0) || options_.peers.empty()) return;
   peer_listener_ = std::make_unique<PeerListener>(env_, log_, [this](std::unique_ptr<PeerHandoff> visit) {
     // Raft group 0 sends the rejection if this node does not have the requested Raft group.
-    const std::uint32_t group = visit->hello.group.value() < options_.groups ? visit->hello.group.value() : 0;
-    const CoreId target(group % mesh_.cores());
+    const RaftGroupId group = visit->hello.group;
+    const CoreId target = core_of(group.value() < growth_->opened() ? group : RaftGroupId(0));
     if (target == options_.core) return receive_peer(visit.release());
     post(target, {.kind = MessageKind::peer, .visit = visit.release()});
   });
@@ -209,8 +173,8 @@ void Shard::open_peer_listener() {
 
 void Shard::receive_peer(PeerHandoff* visit) {
   const std::unique_ptr<PeerHandoff> owned(visit);
-  replica::RaftGroup* target = groups_.front().get();
-  for (const auto& group : groups_) {
+  replica::RaftGroup* target = groups().front().get();
+  for (const auto& group : groups()) {
     if (group->id() == owned->hello.group) target = group.get();
   }
   target->accept(owned->hello, owned->socket);
@@ -240,80 +204,25 @@ void Shard::on_damaged(RaftGroupId group, const std::string& what) {
 }
 
 bool Shard::on_other_group_count(std::uint16_t groups) {
-  if (!options_.takes_group_count) return false;
-  control_.groups_wanted.store(groups, std::memory_order_relaxed);  // published by fail()
-  control_.restarts.store(true, std::memory_order_relaxed);
-  control_.fail("the cluster was bootstrapped with " + std::to_string(groups) +
-                " Raft groups, so this new node restarts with the same number");
+  if (!options_.broker.automatic_group_count) return false;
+  control_.restart_with({.groups = groups},
+                        "the cluster was bootstrapped with " + std::to_string(groups) +
+                            " Raft groups, so this new node restarts with the same number");
   return true;
 }
 
-// Compares the node's Raft group count with the cluster's. Returns false if the process must restart now.
-bool Shard::follow_group_count() {
-  const auto other = broker::other_groups(broker_);
-  if (!other) return true;
-  const replica::RaftGroupCount& count = other->count;
-  control_.groups_wanted.store(count.groups, std::memory_order_relaxed);  // published by fail() or shutdown
-  control_.later_groups_wanted.store(count.later, std::memory_order_relaxed);
-  if (!other->at_once) return true;
-  control_.restarts.store(true, std::memory_order_relaxed);
-  control_.fail("the cluster has " + std::to_string(count.groups) +
-                " Raft groups, but this node has opened " + std::to_string(options_.groups) +
-                "; the node restarts to open all of them");
-  return false;
+// --- Raft groups ---
+
+LeaderShare Shard::leader_share() const {
+  const auto& nodes = broker_.context().cluster().nodes();
+  const auto lower = std::ranges::count_if(
+      nodes, [this](const broker::NodeView& node) { return node.record.node < options_.broker.node; });
+  return {.rank = static_cast<std::uint32_t>(lower), .nodes = static_cast<std::uint32_t>(nodes.size())};
 }
 
-Status Shard::open_groups() {
-  std::vector<RaftGroupId> owned;
-  for (std::uint32_t id = options_.core.value(); id < options_.groups; id += mesh_.cores())
-    owned.emplace_back(id);
-  if (owned.empty()) return {};
-  // The Raft groups share the arena, but each needs space for its WAL frames in flight plus one.
-  const std::uint64_t bytes = std::max(
-      options_.frame_arena_bytes / owned.size() / kBlockBytes * kBlockBytes,
-      std::max(std::uint64_t{options_.group.wal.depth} + 1, kRingFramesMin) * options_.group.frame_bytes_max);
-  void* memory =
-      ::mmap(nullptr, bytes * owned.size(), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  if (memory == MAP_FAILED) {
-    return fail(Errc::busy,
-                "cannot reserve " + std::to_string(bytes * owned.size()) +
-                    " bytes for frames: lower tuning.memory.frame_arena_bytes or free some memory");
-  }
-  arena_ = {static_cast<std::byte*>(memory), bytes * owned.size()};
-  ::madvise(memory, arena_.size(), MADV_HUGEPAGE);
-  loop_.register_memory(arena_);
-  store::ResourceLimits limits;
-  // The page cache does not absorb O_DIRECT appends, so they must overlap to keep the device busy.
-  limits.append_bytes_max = std::max(limits.append_bytes_max, options_.group.store.direct_bytes_max);
-  resources_ = store::Resources::create(loop_, &files_, limits);
-  for (std::size_t i = 0; i < owned.size(); ++i) {
-    replica::RaftGroupOptions group = options_.group;
-    group.id = owned[i];
-    const std::string name = "/" + replica::group_directory(owned[i]);
-    group.data_directory = options_.data_directory + name;
-    group.wal.directory = options_.wal_directory + name + "/wal";
-    group.wal.group = owned[i];
-    group.store.resources = resources_.get();
-    group.ring_memory = arena_.subspan(i * bytes, bytes);
-    group.seed = options_.seed + owned[i].value();
-    group.peers = options_.peers;
-    group.datagram_path.metrics = &datagram_metrics_;
-    const std::uint32_t first_groups = options_.groups - options_.later_groups;
-    group.groups = static_cast<std::uint16_t>(first_groups);
-    // A Raft group that is added later is bootstrapped by the cluster's members at that time.
-    if (!options_.peers.empty() && owned[i].value() >= first_groups) group.members = {};
-    group.cluster_name = options_.broker.cluster_id;
-    group.cluster_secret = options_.cluster_secret;
-    group.previous_cluster_secret = options_.previous_cluster_secret;
-    if (Status status = files_.make_directories(group.wal.directory); !status) return status;
-    auto opened = replica::RaftGroup::open(env_, log_, group, broker_, *this,
-                                           [this] { loop_.poll(loop_.now() + kMillisecond); });
-    if (!opened) return std::unexpected(std::move(opened.error()));
-    groups_.push_back(std::move(*opened));
-    quarantined_.add(groups_.back()->stats().quarantined);
-    broker_.add_group(*groups_.back());
-  }
-  return {};
+void Shard::raise_group_count(replica::RaftGroupCount count, const RaftGroupPlacement& placement) {
+  placement_ = placement;
+  broker_.context().raise_group_count(count);
 }
 
 // --- the main loop ---
@@ -337,7 +246,8 @@ void Shard::run() {
 
 bool Shard::start() {
   loop_.poll(0);  // binds the loop to this thread
-  if (Status status = open_groups(); !status) {
+  if (options_.core == CoreId(0)) growth_ = std::make_unique<RaftGroupGrowth>(node_, log_);
+  if (Status status = groups_.recover(placement_.groups_of(options_.core)); !status) {
     control_.fail(status.error().message);
     return false;
   }
@@ -375,7 +285,10 @@ std::uint32_t Shard::turn(Nanos now) {
   work += flush_outbox() + take_side_calls();
   work +=
       mesh_.drain(options_.core, kMeshBudget, [this](CoreId, const Message& message) { handle(message); });
-  if (options_.core == CoreId(0) && !follow_group_count()) return work;
+  if (growth_ != nullptr) {
+    if (!control_.stop.load(std::memory_order_relaxed)) work += growth_->do_work(now);
+    if (!growth_->check_catalog()) return work;
+  }
   work += advance_phase(now);
   if (phase_ == Phase::stopped) return work;
   work += broker_.do_work(now);
@@ -394,7 +307,7 @@ std::uint32_t Shard::turn(Nanos now) {
 std::uint32_t Shard::let_groups_work(Nanos now) {
   if (!control_.all_recovered.load(std::memory_order_acquire)) return 0;
   std::uint32_t work = 0;
-  for (const auto& group : groups_) work += group->do_work(now);
+  for (const auto& group : groups()) work += group->do_work(now);
   return work;
 }
 
@@ -421,13 +334,11 @@ std::uint32_t Shard::advance_phase(Nanos now) {
     case Phase::serving:
       if (!control_.stop.load(std::memory_order_acquire)) return 0;
       phase_ = Phase::handing_over;
-      for (const auto& group : groups_) group->begin_handover();
       return 1;
     case Phase::handing_over:
+      for (const auto& group : groups()) group->begin_handover();  // includes replicas that have just opened
       // During the handover, the node still directs clients to the new leaders.
-      if (!std::all_of(groups_.begin(), groups_.end(),
-                       [](const auto& group) { return group->handed_over(); }))
-        return 0;
+      if (!std::ranges::all_of(groups(), [](const auto& group) { return group->handed_over(); })) return 0;
       phase_ = Phase::draining;
       if (options_.core == CoreId(0)) loop_.stop_listening();
       if (peer_listener_ != nullptr) peer_listener_->shutdown();
@@ -436,6 +347,7 @@ std::uint32_t Shard::advance_phase(Nanos now) {
       return 1;
     case Phase::draining:
       if (!broker::drained(broker_, now) && now < drain_deadline_) return 0;
+      if (growth_ != nullptr && growth_->busy()) return 0;
       broker_.close_all();
       control_.shards_drained.fetch_add(1, std::memory_order_acq_rel);
       phase_ = Phase::closing;
@@ -445,9 +357,8 @@ std::uint32_t Shard::advance_phase(Nanos now) {
       if (broker_.connection_count() > 0) broker_.close_all();
       // Other cores may need this core's Raft groups until they have drained too.
       if (control_.shards_drained.load(std::memory_order_acquire) < mesh_.cores()) return 0;
-      for (const auto& group : groups_) group->begin_shutdown();
-      if (!std::all_of(groups_.begin(), groups_.end(), [](const auto& group) { return group->stopped(); }))
-        return 0;
+      for (const auto& group : groups()) group->begin_shutdown();
+      if (!std::ranges::all_of(groups(), [](const auto& group) { return group->stopped(); })) return 0;
       if (loop_.disk_ops_in_flight() > 0 || broker_.connection_count() > 0) return 0;
       if (peer_listener_ != nullptr && !peer_listener_->stopped()) return 0;
       phase_ = Phase::stopped;
@@ -532,8 +443,8 @@ void Shard::watch_disk(Nanos now) {
   next_disk_watch_ = now + ReadLimit::kSampleInterval;
   const Nanos waits = loop_.oldest_log_write();
   if (waits > ReadLimit::kSampleInterval) control_.wal_slow_at.store(now, std::memory_order_relaxed);
-  if (resources_ != nullptr)
-    resources_->scale_read_limit(read_limit_.sample(now, loop_.wal_writes(), control_.wal_slow_at));
+  if (store::Resources* const resources = groups_.resources())
+    resources->scale_read_limit(read_limit_.sample(now, loop_.wal_writes(), control_.wal_slow_at));
   const Nanos stall = options_.group.timeouts.disk_stall;
   if (waits < stall && disk_hangs_since_ != 0) {
     log_.info("disk_answers", {{"directory", options_.wal_directory},
@@ -553,7 +464,7 @@ void Shard::watch_disk(Nanos now) {
 
 Nanos Shard::next_deadline(Nanos now) const {
   Nanos deadline = now + kSleepMax;
-  for (const auto& group : groups_) deadline = std::min(deadline, group->next_deadline());
+  for (const auto& group : groups()) deadline = std::min(deadline, group->next_deadline());
   if (peer_listener_ != nullptr) deadline = std::min(deadline, peer_listener_->next_deadline());
   return deadline;
 }

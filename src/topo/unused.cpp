@@ -115,7 +115,7 @@ void find_unused_numa_nodes(const Topology& topology, const Plan& plan, UnusedPa
                    .by_design = true});
 }
 
-// Raft group g runs on data core g mod the number of cores.
+// If there are enough data cores, Raft group g runs on core g.
 void find_cores_without_raft_group(const Plan& plan, RaftGroupCount groups, UnusedParts& parts) {
   const std::size_t cores = plan.cores.size();
   if (groups.actual >= cores) return;

@@ -70,7 +70,7 @@ LogFile::LogFile(io::Disk& disk, io::Files& files, io::Clock& clock, const Optio
   // The timer only wakes the event loop, which then calls do_work().
   timer_.fire = [](io::Timer&) {};
   last_had_spare_ = pool_.next_fits(0);
-  last_activity_ = clock_.now();
+  last_activity_ = clock_.exact();  // another thread than the event loop's may open the WAL
 }
 
 LogFile::~LogFile() {

@@ -95,7 +95,7 @@ class Opener {
 // clients from forging frames inside records.
 std::uint64_t draw_log_id(const io::Clock& clock, const Options& options) {
   const auto wall = static_cast<std::uint64_t>(clock.wall_ms());
-  const auto now = static_cast<std::uint64_t>(clock.now());
+  const auto now = static_cast<std::uint64_t>(clock.exact());
   Prng prng(wall * 0x9E3779B97F4A7C15ULL ^ now ^ options.cluster_id);
   return prng.fork(std::uint64_t{options.node.value()} << 32 | options.group.value()).next() | 1;
 }

@@ -246,7 +246,7 @@ Checks identity_checks() {
       {"raft_groups",
        "2",
        {2, 2, 2},
-       ESC_OBSERVE(node.group().options().groups, node.shard().options().groups, broker_of(node).groups)},
+       ESC_OBSERVE(node.group().options().groups, node.shard().placement().size(), broker_of(node).groups)},
       {"node.id",
        "7",
        {7, 7, 7, 7},
@@ -483,7 +483,10 @@ Checks topic_default_checks() {
 Checks core_checks() {
   const Settings pinned = {{"tuning.pin", "require"}};
   return {
-      {"tuning.cores", "2", {2, 2}, ESC_OBSERVE(node.parts().shards.size(), node.parts().mesh->cores())},
+      {"tuning.cores",
+       "2",
+       {2, 2},
+       ESC_OBSERVE(node.parts().node->shards().size(), node.parts().node->mesh().cores())},
       {"tuning.pin", "require", true, ESC_OBSERVE(node.shard().options().cpu.has_value())},
       {"tuning.idle",
        "spin",

@@ -105,7 +105,7 @@ Result<Config> load_settings(Sandbox& sandbox, const Settings& in_file, const Se
 TestNode::~TestNode() {
   if (parts_ && parts_->control.all_recovered) {
     parts_->control.stop = true;
-    while (parts_->shards.front()->step()) {
+    while (parts_->node->shards().front()->step()) {
     }
   }
   parts_.reset();
@@ -145,7 +145,8 @@ replica::RaftGroup& TestNode::group() {
 
 bool TestNode::run_until(const std::function<bool()>& condition) {
   (void)group();
-  if (parts().shards.size() != 1) throw std::runtime_error("the test can step a node with one core only");
+  if (parts().node->shards().size() != 1)
+    throw std::runtime_error("the test can step a node with one core only");
   (void)parts().control.release_recovered(1);
   for (const Nanos end = steady_now() + 30 * kSecond; !condition();) {
     if (steady_now() > end) return false;

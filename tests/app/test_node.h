@@ -60,7 +60,7 @@ class TestNode {
   // The components, placed on a machine with eight CPUs. The last three belong to core 0.
   [[nodiscard]] NodeParts& parts();
   [[nodiscard]] const io::LoopOptions& loop() { return parts().loops.front()->options(); }
-  [[nodiscard]] shard::Shard& shard() { return *parts().shards.front(); }
+  [[nodiscard]] shard::Shard& shard() { return *parts().node->shards().front(); }
   [[nodiscard]] broker::Broker& broker() { return shard().broker(); }
   // The server log so far.
   [[nodiscard]] std::string log();

@@ -26,6 +26,8 @@ escsim::Scenario scenario_for(const ClusterOptions& options) {
   scenario.nodes = options.nodes;
   scenario.cores = options.cores;
   scenario.groups = options.groups;
+  scenario.later_groups = options.later_groups;
+  scenario.automatic_group_count = options.later_groups > 0;
   scenario.frame_arena_bytes = 256 * kKiB * ((options.groups + options.cores - 1) / options.cores);
   scenario.network.latency_min = scenario.network.latency_max = kRoundTrip / 2;
   scenario.network.split_one_in = 0;
@@ -113,6 +115,7 @@ bool Cluster::healthy() const {
     const Host* const leading = leader(group);
     if (leading == nullptr) return false;
     for (const auto& host : hosts_) {
+      if (host->group(group) == nullptr) return false;
       const replica::RaftGroup& replica = *host->group(group);
       if (replica.leader() != leading->node()) return false;
       if (replica.commit_index() != leading->group(group)->core().last_index()) return false;

@@ -27,6 +27,7 @@ struct ClusterOptions {
   std::uint32_t nodes = 3;
   std::uint32_t cores = 1;
   std::uint32_t groups = 1;
+  std::uint32_t later_groups = 0;  // how many of them the new cluster is expected to add by itself
 };
 
 class Cluster {

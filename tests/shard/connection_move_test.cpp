@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "../../src/broker/requests/clients.h"
-#include "esc/io/loop_waker.h"
+#include "esc/shard/node.h"
 #include "esc/shard/shard.h"
 #include "esc/sim/file_system.h"
 #include "esc/sim/loop.h"
@@ -127,7 +127,6 @@ struct TwoCores {
   void add_shard(std::uint32_t core, std::uint32_t connections_max) {
     loops[core] = std::make_unique<sim::SimLoop>(clock, network, disk, host_clock, prng.fork(core),
                                                  sim::SimLoopOptions());
-    waker.add(*loops[core]);
     ShardOptions options;
     options.core = CoreId(core);
     options.idle = Idle::park;
@@ -143,8 +142,8 @@ struct TwoCores {
     options.broker.request_pool_bytes = options.broker.response_pool_bytes = kMiB;
     options.broker.connections_max = connections_max;
     options.broker.move_window = {.duration = kWindow, .calls = 4};
-    shards[core] = std::make_unique<Shard>(options, *loops[core], files, mesh, obs::LogSource(),
-                                           registry.scope({{"core", std::to_string(core)}}), control);
+    shards[core] = &cores.add_core(options, *loops[core], obs::LogSource(),
+                                   registry.scope({{"core", std::to_string(core)}}));
     loops[core]->set_blocking(true);
     EXPECT_TRUE(shards[core]->start()) << control.failure();
     loops[core]->set_blocking(false);
@@ -186,11 +185,10 @@ struct TwoCores {
   sim::HostClock host_clock;
   sim::SimLoop remote{clock, network, disk, host_clock, prng.fork(4), {.host = 2}};
   std::array<std::unique_ptr<sim::SimLoop>, 2> loops;
-  io::LoopWaker waker;
-  Mesh mesh{2, 64, waker};
   obs::Registry registry;
   NodeControl control;
-  std::array<std::unique_ptr<Shard>, 2> shards;
+  Node cores{control, files, 2, 64};
+  std::array<Shard*, 2> shards{};
   std::unique_ptr<Producer> admin;
   std::unique_ptr<Producer> producer;
 };

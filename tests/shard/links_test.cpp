@@ -7,8 +7,8 @@
 #include <string>
 
 #include "client/server.h"
-#include "esc/io/loop_waker.h"
 #include "esc/io/posix_files.h"
+#include "esc/shard/node.h"
 #include "esc/shard/shard.h"
 #include "esc/shard/side_thread.h"
 #include "io/loop_fixture.h"
@@ -41,8 +41,7 @@ struct Errand : broker::SideCall {
 };
 
 struct LinkedNode {
-  LinkedNode(std::uint32_t number, const Ports& ports) : loop(io::test::make_loop()), mesh(1, 1024, waker) {
-    waker.add(*loop);
+  LinkedNode(std::uint32_t number, const Ports& ports) : loop(io::test::make_loop()) {
     clients.give(CoreId(0), *loop, client);
     links.give(CoreId(0), *loop, link);
     control.handshake_thread = &clients;
@@ -71,7 +70,7 @@ struct LinkedNode {
     options.group.wal.bytes_max = 16 * kMiB;
     options.broker.cluster_id = "test";
     options.broker.receive_buffers = io::LoopOptions{}.receive_buffers;
-    shard = std::make_unique<Shard>(options, *loop, files, mesh, obs::LogSource(), registry.scope(), control);
+    shard = &cores.add_core(options, *loop, obs::LogSource(), registry.scope());
     EXPECT_TRUE(shard->start()) << control.failure();
     EXPECT_TRUE(control.release_recovered(1));
   }
@@ -80,8 +79,6 @@ struct LinkedNode {
 
   io::test::TemporaryDirectory directory;
   std::unique_ptr<io::UringLoop> loop;
-  io::LoopWaker waker;
-  Mesh mesh;
   io::PosixFiles files;
   obs::Registry registry;
   NodeControl control;
@@ -89,7 +86,8 @@ struct LinkedNode {
   Errand link;
   SideThreadPool clients{1, 1, [] {}};
   SideThreadPool links{1, 1, [] {}};
-  std::unique_ptr<Shard> shard;
+  Node cores{control, files, 1, 1024};
+  Shard* shard = nullptr;
 };
 
 // The test's thread drives both.

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "allocation_counter.h"
-#include "esc/io/loop_waker.h"
 #include "esc/io/posix_files.h"
+#include "esc/shard/node.h"
 #include "esc/shard/shard.h"
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/fetch.h"
@@ -26,8 +26,7 @@ namespace {
 
 // One node of one core, driven by the test's thread.
 struct OneCore {
-  explicit OneCore(std::uint64_t wal_segment_bytes) : loop(io::test::make_loop()), mesh(1, 1024, waker) {
-    waker.add(*loop);
+  explicit OneCore(std::uint64_t wal_segment_bytes) : loop(io::test::make_loop()) {
     ShardOptions options;
     options.idle = Idle::park;
     options.data_directory = options.wal_directory = directory.path();
@@ -42,7 +41,7 @@ struct OneCore {
     options.broker.cluster_id = "test";
     options.broker.receive_buffers = io::LoopOptions{}.receive_buffers;
     options.broker.nodes = {{NodeId(1), "127.0.0.1", 9092}};
-    shard = std::make_unique<Shard>(options, *loop, files, mesh, obs::LogSource(), registry.scope(), control);
+    shard = &node.add_core(options, *loop, obs::LogSource(), registry.scope());
     EXPECT_TRUE(shard->start()) << control.failure();
     EXPECT_TRUE(control.release_recovered(1));
     EXPECT_TRUE(turn_until([&] { return control.listen_port.load() != 0; }));
@@ -65,12 +64,11 @@ struct OneCore {
 
   io::test::TemporaryDirectory directory;
   std::unique_ptr<io::UringLoop> loop;
-  io::LoopWaker waker;
-  Mesh mesh;
   io::PosixFiles files;
   obs::Registry registry;
   NodeControl control;
-  std::unique_ptr<Shard> shard;
+  Node node{control, files, 1, 1024};
+  Shard* shard = nullptr;
 };
 
 // A client connection without memory of its own: requests are encoded before, answers are read and counted.

@@ -14,15 +14,7 @@ namespace {
 
 constexpr std::uint32_t kMeshCapacity = 64;  // small, so that full rings happen
 constexpr std::string_view kClusterId = "escsim";
-
-class SimWaker final : public ring::Waker {
- public:
-  explicit SimWaker(std::vector<std::unique_ptr<sim::SimLoop>>& loops) : loops_(loops) {}
-  void wake(CoreId from, CoreId target) override { loops_[target.value()]->wake_from(*loops_[from.value()]); }
-
- private:
-  std::vector<std::unique_ptr<sim::SimLoop>>& loops_;
-};
+constexpr const char* kLaterGroupsFile = "/later_groups";  // escd keeps this number in node.toml
 
 // Returns the checksum of a Raft log entry, or nullopt if the ring does not hold it.
 std::optional<std::uint32_t> checksum_of(const replica::FrameRing& ring, Index index) {
@@ -106,7 +98,6 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   const Scenario& s = world_.scenario;
   shard::ShardOptions options;
   options.core = CoreId(core);
-  options.groups = s.groups;
   options.idle = shard::Idle::park;
   options.frame_arena_bytes = s.frame_arena_bytes;
   options.listen_host = sim::address_of(number_);
@@ -158,7 +149,9 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker.advertised_port = kKafkaPort;
   broker.auto_create_topics = false;
   broker.topic_defaults = {-1, -1, static_cast<std::int64_t>(s.segment_bytes), 16 * 1024};
-  broker.groups = s.groups;
+  broker.later_groups = saved_later_groups();
+  broker.groups = s.groups - s.later_groups + broker.later_groups;
+  broker.automatic_group_count = s.automatic_group_count;
   broker.request_pool_bytes = 1 * kMiB;
   broker.response_pool_bytes = (s.wide_requests ? 9 : 1) * kMiB;  // for lookups by time, one or two
   broker.request_bytes_max = 256 * 1024;
@@ -175,12 +168,21 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   return options;
 }
 
+std::uint32_t Host::saved_later_groups() {
+  if (world_.scenario.later_groups == 0) return 0;
+  const auto saved = io::read_whole_file(*sim_files_, directory_of(number_) + kLaterGroupsFile, 1);
+  return saved ? std::to_integer<std::uint32_t>(saved->at(0)) : 0;
+}
+
 void Host::build() {
   const Scenario& s = world_.scenario;
   sim_files_ = std::make_unique<sim::SimFiles>(files_);
   registry_ = std::make_unique<obs::Registry>();
   control_ = std::make_unique<shard::NodeControl>();
-  waker_ = std::make_unique<SimWaker>(loops_);
+  control_->save_group_count = [this](replica::RaftGroupCount count) {
+    return io::write_file_atomically(*sim_files_, directory_of(number_) + kLaterGroupsFile,
+                                     std::array{static_cast<std::byte>(count.later)});
+  };
   for (std::uint32_t core = 0; core < s.cores; ++core) {
     sim::SimLoopOptions options = s.loop;
     options.host = number_;
@@ -195,13 +197,12 @@ void Host::build() {
                                                       static_cast<std::uint16_t>(kPeerPort + core), room));
     }
   }
-  mesh_ = std::make_unique<shard::Mesh>(s.cores, kMeshCapacity, *waker_);
+  node_ = std::make_unique<shard::Node>(*control_, *sim_files_, s.cores, kMeshCapacity);
   for (std::uint32_t core = 0; core < s.cores; ++core) {
     obs::Scope& metrics = registry_->scope({{"core", std::to_string(core)}});
     const std::string source = name_ + "." + std::to_string(core);
-    shards_.push_back(std::make_unique<shard::Shard>(
-        shard_options(core), *loops_[core], *sim_files_, *mesh_,
-        world_.logger == nullptr ? obs::LogSource() : world_.logger->source(source), metrics, *control_));
+    node_->add_core(shard_options(core), *loops_[core],
+                    world_.logger == nullptr ? obs::LogSource() : world_.logger->source(source), metrics);
   }
   finished_.assign(s.cores, false);
 }
@@ -225,7 +226,7 @@ void Host::boot() {
   starting_ = true;
   for (auto& loop : loops_) loop->set_blocking(true);
   bool ok = true;
-  for (auto& shard : shards_) ok = ok && shard->start();
+  for (const auto& shard : shards()) ok = ok && shard->start();
   for (auto& loop : loops_) loop->set_blocking(false);
   starting_ = false;
   const bool fused = files_.broken();
@@ -242,18 +243,16 @@ void Host::run_core(std::uint32_t core) {
   if (finished_[core]) return;
   const std::uint32_t work = loops_[core]->deliver();
   world_.trace.fold(number_ * 16 + core, work, files_.operations());
-  if (!shards_[core]->step()) finished_[core] = true;
+  if (!shards()[core]->step()) finished_[core] = true;
   after_step(core);
 }
 
 void Host::after_step(std::uint32_t core) {
-  if (control_->release_recovered(static_cast<std::uint32_t>(shards_.size()))) {
-    for (auto& loop : loops_) loop->wake();
-  }
+  node_->release_recovered();
   // Also of a node that has just failed: what it acknowledged before is on its way.
-  for (const auto& group : shards_[core]->groups()) observe_group(*group);
+  for (const auto& group : shards()[core]->groups()) observe_group(*group);
   // Raft would get over it.
-  if (shards_[core]->datagram_metrics().broken.value() > 0)
+  if (shards()[core]->datagram_metrics().broken.value() > 0)
     world_.model.fail(fmt::format("{} received invalid data on a link with a datagram path", name_));
   const bool failed = control_->failed.load();
   if (!failed && !std::ranges::all_of(finished_, [](bool done) { return done; })) return;
@@ -269,7 +268,8 @@ void Host::after_step(std::uint32_t core) {
 }
 
 void Host::exit_process(const std::string& why) {
-  if (control_->restarts.load() && !rotten() && excused_.empty())
+  static_cast<void>(control_->prepare_restart());  // after a failure, the next boot requests it again
+  if (control_->restarts.load() && !why.ends_with("to open all of them") && !rotten() && excused_.empty())
     world_.model.fail(fmt::format("{} reports damage, but none was injected: {}", name_, why));
   if (why.find("start the newer release") != std::string::npos)
     world_.model.fail(fmt::format("{} found data that its release cannot read: {}", name_, why));
@@ -305,8 +305,7 @@ void Host::crash(sim::CrashKind kind) {
 void Host::take_down() {
   for (auto& loop : loops_) loop->crash(sim::CrashKind::process);
   world_.network.kill(number_, !powered_);
-  shards_.clear();
-  mesh_.reset();
+  node_.reset();
   ports_.clear();
   loops_.clear();
   registry_.reset();
@@ -317,8 +316,7 @@ void Host::take_down() {
 void Host::terminate() {
   if (!running() || starting_ || stopping()) return;
   world_.trace.event(name_, "gets SIGTERM");
-  control_->stop.store(true);
-  for (auto& loop : loops_) loop->wake();
+  node_->stop();
 }
 
 void Host::pause(bool paused) {
@@ -417,7 +415,7 @@ void Host::heal() {
 // --- observation ---
 
 replica::RaftGroup* Host::group(RaftGroupId id) const {
-  for (const auto& shard : shards_) {
+  for (const auto& shard : shards()) {
     for (const auto& group : shard->groups())
       if (group->id() == id) return group.get();
   }
@@ -431,7 +429,7 @@ std::string Host::state() const {
     text += fmt::format(" core {}: {} disk operations, {} connections, {} buffers lent;", core,
                         loops_[core]->disk_ops_in_flight(), loops_[core]->connections_open(),
                         loops_[core]->receive_buffers_lent());
-    for (const auto& group : shards_[core]->groups()) {
+    for (const auto& group : shards()[core]->groups()) {
       text += fmt::format(
           " Raft group {}: {} commit {} last {} durable {} wal in flight {} live {} space {}{};",
           group->id().value(), to_string(group->accepting()), group->commit_index().value(),
@@ -455,7 +453,7 @@ std::string Host::state() const {
 }
 
 void Host::observe() {
-  for (const auto& shard : shards_) {
+  for (const auto& shard : shards()) {
     for (const auto& group : shard->groups()) observe_group(*group);
   }
 }
@@ -532,7 +530,7 @@ void Host::observe_group(replica::RaftGroup& group) {
 }
 
 void Host::observe_files() {
-  for (const auto& shard : shards_) {
+  for (const auto& shard : shards()) {
     for (const auto& group : shard->groups()) {
       const std::string parent =
           fmt::format("{}/{}/partitions", directory_of(number_), replica::group_directory(group->id()));
@@ -581,7 +579,7 @@ void Host::observe_segments(const std::string& directory, const replica::Partiti
 
 std::vector<std::byte> Host::stored(std::string_view topic) const {
   std::vector<std::byte> all;
-  for (const auto& shard : shards_) {
+  for (const auto& shard : shards()) {
     for (const auto& group : shard->groups()) {
       for (const replica::Partition* partition : group->partitions()) {
         if (partition->identity().topic != topic || partition->identity().index != 0) continue;

@@ -1,5 +1,4 @@
-// One simulated machine with its disk, clock and node. The node is assembled from the same components as in
-// src/app/node_parts.cpp. A host has these states:
+// One simulated machine with its disk, clock and node. A host has these states:
 //
 //   off -> boot() -> running -> crash() | terminate() | node failure -> off
 #pragma once
@@ -15,7 +14,7 @@
 #include "esc/obs/log.h"
 #include "esc/obs/metrics.h"
 #include "esc/replica/forced_reconfiguration.h"
-#include "esc/shard/shard.h"
+#include "esc/shard/node.h"
 #include "esc/sim/disk.h"
 #include "esc/sim/loop.h"
 #include "esc/sim/network.h"
@@ -95,7 +94,7 @@ class Host {
   // SIGTERM.
   void terminate();
   void pause(bool paused);
-  [[nodiscard]] bool running() const { return !shards_.empty(); }
+  [[nodiscard]] bool running() const { return node_ != nullptr; }
   [[nodiscard]] bool starting() const { return starting_; }
   [[nodiscard]] bool paused() const { return paused_; }
   [[nodiscard]] bool stopping() const { return running() && control_->stop.load(); }
@@ -187,6 +186,11 @@ class Host {
   [[nodiscard]] bool makes_mistake(Mistake mistake) const {
     return world_.injected_bug != nullptr && world_.injected_bug->mistake == mistake;
   }
+  [[nodiscard]] std::span<const std::unique_ptr<shard::Shard>> shards() const {
+    if (node_ == nullptr) return {};
+    return node_->shards();
+  }
+  [[nodiscard]] std::uint32_t saved_later_groups();
   void build();
   [[nodiscard]] shard::ShardOptions shard_options(std::uint32_t core);
   void run_core(std::uint32_t core);
@@ -237,11 +241,9 @@ class Host {
   std::unique_ptr<sim::SimFiles> sim_files_;
   std::unique_ptr<obs::Registry> registry_;
   std::unique_ptr<shard::NodeControl> control_;
-  std::unique_ptr<ring::Waker> waker_;
   std::vector<std::unique_ptr<sim::SimLoop>> loops_;
   std::vector<std::unique_ptr<sim::SimPort>> ports_;  // of the first cores
-  std::unique_ptr<shard::Mesh> mesh_;
-  std::vector<std::unique_ptr<shard::Shard>> shards_;
+  std::unique_ptr<shard::Node> node_;
   std::vector<bool> finished_;
   struct Seen {
     Index commit;

@@ -106,6 +106,15 @@ void change_permissions(Scenario& s) {
   s.chaos_time = 25 * kSecond;
 }
 
+// An operator adds a Raft group, and no node restarts.
+void only_add_group(Scenario& s) {
+  s = {};
+  s.groups = 2;
+  s.later_groups = 1;
+  s.chaos_time = 2 * kSecond;
+  s.heal_time = 10 * kSecond;
+}
+
 // Little else than jobs, in groups whose messages to each other are often slow. No node fails.
 void only_jobs(Scenario& s) {
   Scenario jobs;
@@ -532,6 +541,15 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
            options.broker.injected_bug = broker::InjectedBug::old_acls_stay;
          },
      .age = Age::secured},
+    {.name = "added_group_uninformed",
+     .what = "a Raft group that opens at run time does not get its initial voters",
+     .seeds = 20,
+     .apply =
+         [](shard::ShardOptions& options) {
+           options.broker.injected_bug = broker::InjectedBug::added_group_uninformed;
+         },
+     .sign = "Raft group 1: not every node is a voter",
+     .surround = only_add_group},
     {.name = "parked_fetch_unchecked",
      .what = "a delayed fetch completes without being authorized again",
      .seeds = 100,

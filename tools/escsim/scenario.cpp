@@ -6,6 +6,8 @@
 
 #include "esc/base/prng.h"
 
+#include "esc/broker/raft_group_sizing.h"
+
 namespace esc::escsim {
 namespace {
 
@@ -178,6 +180,13 @@ void choose_security(Scenario& s, Prng prng) {
   let_learners_catch_up(s, 2);
 }
 
+// A node that is removed while a Raft group bootstraps needs an operator, so these seeds keep their nodes.
+void choose_added_groups(Scenario& s, Prng prng) {
+  if (s.groups == 1 || s.nodes_change || s.grows_after > 0 || !prng.chance(1, 2)) return;
+  s.later_groups = s.groups - 1;
+  s.automatic_group_count = s.nodes > 1 && broker::raft_groups_for(1, s.cores, s.nodes) == s.groups;
+}
+
 Scenario with_datagram_paths(std::uint64_t seed, std::uint32_t nodes) {
   Prng prng = Prng(seed).fork(31);
   Scenario s = make_scenario(seed, nodes, Age::newest);
@@ -299,6 +308,7 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if (age == Age::newest) choose_data_path(s, Prng(seed));
   if ((age == Age::newest || age == Age::eager) && Prng(seed).fork(29).chance(1, 3))
     add_transactions(s, seed);
+  if (age == Age::newest) choose_added_groups(s, Prng(seed).fork(55));
   return s;
 }
 
@@ -325,7 +335,8 @@ void add_transactions(Scenario& s, std::uint64_t seed) {
 std::string Scenario::describe() const {
   const auto ms = [](Nanos time) { return time / kMillisecond; };
   return fmt::format(
-      "nodes={} cores={} groups={} partitions={} producers={} idempotent={} events={} members={} watcher={} "
+      "nodes={} cores={} groups={} later={} partitions={} producers={} idempotent={} events={} members={} "
+      "watcher={} "
       "frame={} "
       "wal_segment={} "
       "depth={} watermark={}ms segment={} "
@@ -337,17 +348,17 @@ std::string Scenario::describe() const {
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
       "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={}{}",
-      nodes, cores, groups, partitions, producers, idempotent_producers, event_producers, group_members,
-      lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay), segment_bytes,
-      ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after), batch_events_max,
-      ms(batch_delay), network.latency_max / kMicrosecond, network.slow_one_in, ms(network.slow_max),
-      loop.disk.max / kMicrosecond, loop.gap_one_in, drift_ppm_max, ms(chaos_time), ms(crash_every),
-      ms(power_every), ms(stop_every), ms(pause_every), ms(partition_every), ms(reset_every), ms(stall_every),
-      ms(eio_every), ms(full_every), ms(rot_every), ms(wall_every), ms(fuse_every), ms(replace_every),
-      down_max, ambush_one_in, ms(ambush_delay_max), nodes_change, ms(renew_every), topic_changes,
-      rule_changes, ms(unreadable_every), wide_requests, ms(grows_after), ms(forced_after), upgrades, forgets,
-      days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after), append_time,
-      ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
+      nodes, cores, groups, later_groups, partitions, producers, idempotent_producers, event_producers,
+      group_members, lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay),
+      segment_bytes, ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after),
+      batch_events_max, ms(batch_delay), network.latency_max / kMicrosecond, network.slow_one_in,
+      ms(network.slow_max), loop.disk.max / kMicrosecond, loop.gap_one_in, drift_ppm_max, ms(chaos_time),
+      ms(crash_every), ms(power_every), ms(stop_every), ms(pause_every), ms(partition_every), ms(reset_every),
+      ms(stall_every), ms(eio_every), ms(full_every), ms(rot_every), ms(wall_every), ms(fuse_every),
+      ms(replace_every), down_max, ambush_one_in, ms(ambush_delay_max), nodes_change, ms(renew_every),
+      topic_changes, rule_changes, ms(unreadable_every), wide_requests, ms(grows_after), ms(forced_after),
+      upgrades, forgets, days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after),
+      append_time, ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
       output_compacted, fetch_sessions,
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",

@@ -18,6 +18,8 @@ struct Scenario {
   std::uint32_t nodes = 3;
   std::uint32_t cores = 1;  // of each node
   std::uint32_t groups = 1;
+  std::uint32_t later_groups = 0;      // how many of them are added after the bootstrap
+  bool automatic_group_count = false;  // the new cluster adds them without an operator
   std::int32_t partitions = 2;
   std::uint32_t producers = 2;
   std::uint32_t idempotent_producers = 0;  // of these

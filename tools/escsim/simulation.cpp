@@ -18,6 +18,7 @@
 #include "jobs.h"
 #include "lag_watcher.h"
 #include "node_operator.h"
+#include "raft_group_adder.h"
 #include "retention_producer.h"
 #include "topic_recreator.h"
 #include "topics.h"
@@ -92,6 +93,7 @@ class Simulation {
   std::unique_ptr<RetentionProducer> diarist_;  // likewise
   std::unique_ptr<AclAdministrator> officer_;   // likewise
   std::unique_ptr<Jobs> jobs_;                  // likewise
+  std::unique_ptr<RaftGroupAdder> adder_;       // likewise
   Phase phase_ = Phase::chaos;
   Nanos phase_end_ = 0;
   std::vector<std::uint64_t> acknowledged_at_heal_;
@@ -183,6 +185,8 @@ Simulation::Simulation(const SimulationOptions& options)
                                                                   800'000'000ull, standing));
   }
   if (++host; scenario_.jobs > 0) jobs_ = std::make_unique<Jobs>(world_, host, prng_, hosts_);
+  if (scenario_.later_groups > 0)
+    adder_ = std::make_unique<RaftGroupAdder>(world_, kFirstClient - 1, "adder", prng_.fork(5));
 }
 
 void Simulation::enter(Phase phase, Nanos limit) {
@@ -317,6 +321,7 @@ std::string Simulation::unhealed() const {
   if (!admin_.quiet()) return "the topic does not exist";
   if (operator_ != nullptr && !operator_->quiet()) return "the operator is not done";
   if (upgrader_ != nullptr && !upgrader_->quiet()) return "the upgrade is not finalized";
+  if (adder_ != nullptr && !adder_->quiet()) return "the Raft groups have not been added";
   if (tenant_ != nullptr && tenant_->changes() <= changes_at_heal_)
     return "the temporary topic does not change";
   if (configurer_ != nullptr && !configurer_->quiet())
@@ -412,6 +417,7 @@ SimulationReport Simulation::run() {
   if (diarist_ != nullptr) diarist_->start();
   if (officer_ != nullptr) officer_->start();
   if (jobs_ != nullptr) jobs_->start();
+  if (adder_ != nullptr) adder_->start();
   faults_.begin();
   tick();
   while (phase_ != Phase::done && !model_.failed()) clock_.step();

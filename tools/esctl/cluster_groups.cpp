@@ -1,6 +1,9 @@
 // cluster groups: how many Raft groups the cluster has, and more of them.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <thread>
+
 #include "cluster_client.h"
 #include "commands.h"
 #include "esc/wire/api/raise_groups.h"
@@ -22,6 +25,19 @@ Status raise(const Options& options, std::int32_t groups, Deadline deadline) {
   if (said.error_code == wire::ErrorCode::none) return {};
   return std::unexpected(
       server_error("cannot change the number of Raft groups", said.error_code, said.error_message));
+}
+
+// Returns true if `groups` Raft groups will have leaders without further action, but do not have them yet.
+bool groups_are_starting(const ClusterReport& report, std::int32_t groups) {
+  // The releases that report no core need a restart.
+  const auto can_open = [](const NodeReport& node) {
+    return node.answered() && !node.groups.empty() && node.told->message.groups[0].core >= 0;
+  };
+  const auto lacks_leaders = [groups](const NodeReport& node) {
+    return std::ranges::count_if(node.groups,
+                                 [](const GroupReport& group) { return group.elected_ms >= 0; }) < groups;
+  };
+  return std::ranges::all_of(report.nodes, can_open) && std::ranges::any_of(report.nodes, lacks_leaders);
 }
 
 void print_json(const ClusterReport& report) {
@@ -55,7 +71,11 @@ Status cluster_groups(const Options& options, std::int32_t groups) {
   if (groups > 0) {
     if (Status raised = raise(options, groups, deadline); !raised) return raised;
   }
-  const auto report = report_cluster(options.addresses(), deadline);
+  auto report = report_cluster(options.addresses(), deadline);
+  while (report && groups_are_starting(*report, groups) && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    report = report_cluster(options.addresses(), options.deadline());
+  }
   if (!report) return std::unexpected(report.error());
   options.output == Output::json ? print_json(*report) : print_text(*report);
   return {};

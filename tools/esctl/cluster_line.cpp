@@ -64,10 +64,9 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
       ->check(CLI::Range(1, 1'000'000));
   groups->footer(
       "\n"
-      "Each Raft group has one leader, so more Raft groups let added nodes become leaders. After an "
-      "increase,\n"
-      "perform a rolling restart. The new Raft groups become active when all nodes have restarted. Only new\n"
-      "partitions are placed in them. The exit code is 1 if the number is rejected.\n\n"
+      "Each Raft group has one leader, so more Raft groups let added nodes become leaders. The nodes\n"
+      "open the new Raft groups without a restart, and the command waits until they have leaders. Only\n"
+      "new partitions are placed in them. The exit code is 1 if the number is rejected.\n\n"
       "EXAMPLES\n"
       "  esctl cluster raft-groups\n"
       "  esctl cluster raft-groups 5");

@@ -203,11 +203,11 @@ std::string ClusterReport::groups_to_do() const {
   }
   if (lacking.empty())
     return fmt::format("All nodes have opened {} Raft groups. The new Raft groups are starting.", wanted);
-  const std::string who = lacking.size() == 1
-                              ? fmt::format("node {}", lacking[0])
-                              : fmt::format("nodes {}, one at a time", fmt::join(lacking, ", "));
-  return fmt::format("{} of {} Raft groups cannot start until every node has opened them. Restart {}.",
-                     wanted - groups(), wanted, who);
+  return fmt::format(
+      "{} of {} Raft groups cannot start until every node has opened them. Check that node{} {} {} up, and "
+      "look for raft_groups_not_opened in the server log. A node of release 0.3.0 or older needs a restart.",
+      wanted - groups(), wanted, lacking.size() == 1 ? "" : "s", fmt::join(lacking, ", "),
+      lacking.size() == 1 ? "is" : "are");
 }
 
 std::int64_t ClusterReport::groups_led(std::int32_t node) const {

@@ -43,8 +43,8 @@ class Broker final : public replica::RaftGroupObserver {
   Broker& operator=(const Broker&) = delete;
 
   // --- called by the event loop of the core ----------------------------------------------------------
-  void add_group(replica::RaftGroup& group) { context_.add_group(group); }  // only during startup
-  void adopt(io::AcceptedSocket socket);                                    // takes over a client connection
+  void add_group(replica::RaftGroup& group);
+  void adopt(io::AcceptedSocket socket);  // takes over a client connection
   std::uint32_t do_work(Nanos now);
   // Stops starting new work, and responds immediately to waiting Fetch requests.
   void begin_shutdown();

@@ -50,7 +50,8 @@ class Router {
   [[nodiscard]] virtual WallMs time() const = 0;
   [[nodiscard]] virtual std::uint32_t cores() const = 0;
   [[nodiscard]] virtual CoreId self() const = 0;
-  [[nodiscard]] CoreId core_of(RaftGroupId id) const { return CoreId(id.value() % cores()); }
+  // Returns the core that runs the local replica. Raft group 0 runs on core 0.
+  [[nodiscard]] virtual CoreId core_of(RaftGroupId id) const = 0;
 };
 
 }  // namespace esc::broker

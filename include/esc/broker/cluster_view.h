@@ -208,6 +208,7 @@ class ClusterView {
   [[nodiscard]] const std::vector<NodeId>& in_sync(RaftGroupId id) const { return in_sync_[id.value()]; }
   void set_in_sync(RaftGroupId id, const std::vector<NodeId>& nodes) { in_sync_[id.value()] = nodes; }
   [[nodiscard]] std::uint32_t group_count() const { return static_cast<std::uint32_t>(groups_.size()); }
+  void raise_group_count(std::uint32_t groups);
 
  private:
   // The size limit of `changed_at_`. At the limit the map is cleared, and all principals count as changed.

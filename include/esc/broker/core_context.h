@@ -79,7 +79,11 @@ class CoreContext {
   // Returns the Raft group, or null if it runs on another core.
   [[nodiscard]] replica::RaftGroup* group(RaftGroupId id) { return groups_[id.value()]; }
   [[nodiscard]] const replica::RaftGroup* group(RaftGroupId id) const { return groups_[id.value()]; }
+  // Returns the Raft groups of this core, sorted by id.
+  [[nodiscard]] const std::vector<replica::RaftGroup*>& local_groups() const { return local_groups_; }
   void add_group(replica::RaftGroup& group);
+  // Must run on all cores before any core adds one of the new Raft groups.
+  void raise_group_count(replica::RaftGroupCount count);
 
   [[nodiscard]] Nanos started_at() const { return started_at_; }
   // Returns true after begin_shutdown(). Components must then start no new work.
@@ -102,6 +106,7 @@ class CoreContext {
   replica::Settings reported_settings_;  // the dynamic settings already written to the server log
   ClusterView cluster_;
   std::vector<replica::RaftGroup*> groups_;  // indexed by Raft group id
+  std::vector<replica::RaftGroup*> local_groups_;
   const bool knows_clients_;  // True if a listener requires authentication or accepts client certificates.
   Nanos authorization_known_until_ = 0;
   const Nanos started_at_;

@@ -21,18 +21,9 @@ void announce_port(Broker& broker, std::uint16_t port);
 // cluster member can start immediately. Call it on the core of Raft group 0 after all cores have started.
 [[nodiscard]] bool controller_may_start(Broker& broker);
 void start_controller(Broker& broker);
-// The number of Raft groups that the cluster has, when this node has opened a different number.
-//
-// The node normally opens the missing Raft groups at its next start. `at_once` requests an immediate restart
-// in two cases. Either the missing Raft groups already hold partitions, or the node has not caught up since
-// startup. In the second case the node leads no Raft group, so the restart interrupts no leader.
-struct OtherRaftGroups {
-  replica::RaftGroupCount count;
-  bool at_once = false;
-};
-// Returns the cluster's Raft group count, or nullopt if this node has nothing to change. Call it on the core
-// of Raft group 0 before each Broker::do_work().
-[[nodiscard]] std::optional<OtherRaftGroups> other_groups(Broker& broker);
+// Returns the committed catalog, which may be ahead of the cores' copies. Call it on the core of Raft group
+// 0.
+[[nodiscard]] const replica::Catalog& committed_catalog(Broker& broker);
 // Returns true when the node may open its listeners. All cores must have received the catalog. A cluster
 // member also waits until its catalog is current and every Raft group has a leader. That wait has a timeout,
 // so that a node without a quorum eventually opens its listeners and responds to Metadata.

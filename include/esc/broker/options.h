@@ -12,6 +12,7 @@
 #include "esc/base/bug_injection.h"
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
+#include "esc/broker/raft_group_sizing.h"
 #include "esc/broker/topic_settings.h"
 #include "esc/coord/coordinator.h"
 #include "esc/obs/log.h"
@@ -33,6 +34,7 @@ class TokenValidator;
 enum class InjectedBug : std::uint8_t {
   none,
   produce_without_commit,    // acknowledges records before they are committed
+  added_group_uninformed,    // does not pass the catalog to a Raft group that opens at run time
   groups_not_saved,          // omits consumer groups from checkpoints
   nodes_changed_early,       // acknowledges a membership change before it is committed
   deleted_partitions_stay,   // keeps the partitions of a deleted topic
@@ -136,6 +138,8 @@ struct BrokerOptions {
   TopicSettings topic_defaults;
   std::uint32_t groups = 1;        // the number of Raft groups that this node has opened
   std::uint32_t later_groups = 0;  // how many of them were added after the cluster's bootstrap
+  // True if the configuration leaves the number of Raft groups to the cluster.
+  bool automatic_group_count = false;
   std::uint32_t request_bytes_max = 8 * 1024 * 1024;
   std::uint32_t connection_requests_max = 256;
   std::uint32_t connection_bytes_max = 8 * 1024 * 1024;
@@ -164,6 +168,8 @@ struct BrokerOptions {
 
   // Returns the number of Raft groups that were created at bootstrap. Only these store consumer groups.
   [[nodiscard]] std::uint32_t first_groups() const { return groups - later_groups; }
+  // Returns the size of a table that is indexed by Raft group id and includes those that may be added.
+  [[nodiscard]] std::uint32_t groups_capacity() const { return std::max(groups, kRaftGroupsMax); }
   [[nodiscard]] bool token_may_administer() const {
     return tokens != nullptr && !administrator_groups.empty();
   }

@@ -31,5 +31,7 @@ inline constexpr std::uint16_t kServiceTransactions = 82;
 // index before it responds to the client.
 inline constexpr std::uint16_t kServiceOffsetRead = 83;
 inline constexpr std::uint16_t kServiceOffsetReadIndex = 84;
+inline constexpr std::uint16_t kServiceCoresRequest = 85;
+inline constexpr std::uint16_t kServiceCores = 86;
 
 }  // namespace esc::broker

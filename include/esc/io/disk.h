@@ -98,7 +98,7 @@ class Disk {
   // implementation submits the rest automatically. Operations on the same file may complete in any order.
   virtual void submit(DiskOp& op) = 0;
   // Registers a memory region that holds the data for O_DIRECT writes. The kernel then pins the region once
-  // instead of for every write. Call this function only at startup. Registration is a hint and may fail
+  // instead of for every write. The call blocks for that time. Registration is a hint and may fail
   // silently if locked memory is limited.
   virtual void register_memory(ByteSpan region) = 0;
 };

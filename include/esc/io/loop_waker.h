@@ -21,6 +21,10 @@ class LoopWaker final : public ring::Waker {
     ESC_ASSERT(target.value() < loops_.size());
     loops_[target.value()]->wake_from(*loops_[from.value()]);
   }
+  // Wakes every core from a thread that has no event loop.
+  void wake_all() {
+    for (Loop* const loop : loops_) loop->wake();
+  }
 
  private:
   std::vector<Loop*> loops_;

@@ -73,6 +73,7 @@ class Catalog {
   [[nodiscard]] RaftGroupId groups_used() const { return groups_used_; }
   [[nodiscard]] Index applied() const { return applied_; }
   [[nodiscard]] PartitionId next_partition_id() const { return next_partition_id_; }
+  [[nodiscard]] bool never_had_topics() const { return next_partition_id_ == PartitionId(1); }
   [[nodiscard]] std::size_t partition_count() const { return partition_count_; }
 
  private:

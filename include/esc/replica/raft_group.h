@@ -52,6 +52,12 @@ class RaftGroup final {
                                                                RaftGroupObserver& listener,
                                                                RaftGroupOwner& owner,
                                                                const std::function<void()>& pump);
+  // Opens an empty replica whose files exist (new_replica.h). The call writes and syncs nothing.
+  [[nodiscard]] static Result<std::unique_ptr<RaftGroup>> open_new(io::Env env, obs::LogSource log,
+                                                                   const RaftGroupOptions& options,
+                                                                   RaftGroupObserver& listener,
+                                                                   RaftGroupOwner& owner,
+                                                                   std::unique_ptr<wal::Log> wal);
   ~RaftGroup();
   RaftGroup(const RaftGroup&) = delete;
   RaftGroup& operator=(const RaftGroup&) = delete;

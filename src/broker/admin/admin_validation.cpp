@@ -21,8 +21,6 @@ namespace {
 // Extra capacity, so that internal topics such as __esctl_canary can be created at the limits.
 constexpr std::size_t kInternalTopics = 20;
 constexpr std::size_t kInternalPartitions = 1000;
-// Each Raft group uses disk space and memory on every node.
-constexpr std::uint32_t kGroupsMax = 64;
 
 // Assigns each new partition to the Raft group with the fewest partitions of this topic. Ties are broken
 // round-robin.
@@ -325,8 +323,8 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
         "adding Raft groups needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "
         "--finalize");
   }
-  if (wanted > kGroupsMax) {
-    return reject("a cluster can have " + std::to_string(kGroupsMax) +
+  if (wanted > kRaftGroupsMax) {
+    return reject("a cluster can have " + std::to_string(kRaftGroupsMax) +
                   " Raft groups at most; one or two per data core of the smallest node are enough");
   }
   return replica::SetRaftGroupCount{{.groups = wanted, .later = now.later + wanted - now.groups}};

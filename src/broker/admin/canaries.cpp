@@ -45,6 +45,14 @@ const replica::PartitionAssignment* canary_partition(const TopicView* topic, Raf
   return found == all.end() ? nullptr : &*found;
 }
 
+// Returns the outcome for which the call still waits, or null. The Raft group may be newer than the call.
+CanaryOutcome* awaited(Call& call, RaftGroupId group) {
+  const auto outcomes = static_cast<CanaryCall&>(call).outcomes;
+  if (group.value() >= outcomes.size()) return nullptr;
+  CanaryOutcome& outcome = outcomes[group.value()];
+  return outcome.wanted && !outcome.known ? &outcome : nullptr;
+}
+
 }  // namespace
 
 void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
@@ -75,7 +83,8 @@ struct Canaries::Canary : ProduceCall {
   std::array<std::byte, kCanaryBatchBytes> bytes{};
 };
 
-Canaries::Canaries(CoreContext& context) : context_(context), canaries_(context.options().groups) {}
+Canaries::Canaries(CoreContext& context)
+    : context_(context), canaries_(context.options().groups_capacity()) {}
 
 Canaries::~Canaries() = default;
 
@@ -101,13 +110,9 @@ void Canaries::enqueue(CanaryCall& call) {
 
 void Canaries::look_after(Nanos now) {
   if (context_.shutting_down()) return;
-  for (std::uint32_t id = 0; id < canaries_.size(); ++id) {
-    if (context_.group(RaftGroupId(id)) == nullptr) continue;
-    const Call* const asker = waiting_.find_if([id](Call& each) {
-      const CanaryOutcome& outcome = static_cast<CanaryCall&>(each).outcomes[id];
-      return outcome.wanted && !outcome.known;
-    });
-    if (asker != nullptr) look_after(RaftGroupId(id), now);
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    if (waiting_.find_if([group](Call& each) { return awaited(each, group->id()) != nullptr; }) != nullptr)
+      look_after(group->id(), now);
   }
 }
 
@@ -161,20 +166,19 @@ void Canaries::settle(RaftGroupId group, CanaryOutcome outcome) {
   any_update_ = true;
   outcome.wanted = outcome.known = true;
   waiting_.for_each([&](Call& each) {
-    CanaryOutcome& told = static_cast<CanaryCall&>(each).outcomes[group.value()];
-    if (told.wanted && !told.known) told = outcome;
+    if (CanaryOutcome* const told = awaited(each, group)) *told = outcome;
   });
 }
 
 bool Canaries::finished(CanaryCall& call, Nanos now) {
   const bool over = now - call.asked >= call.time_limit || context_.shutting_down();
-  for (std::uint32_t id = 0; id < canaries_.size(); ++id) {
-    CanaryOutcome& outcome = call.outcomes[id];
-    if (context_.group(RaftGroupId(id)) == nullptr || !outcome.wanted || outcome.known) continue;
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    CanaryOutcome* const outcome = awaited(call, group->id());
+    if (outcome == nullptr) continue;
     if (!over) return false;
-    outcome.known = true;
-    outcome.code = wire::ErrorCode::request_timed_out;
-    outcome.took = now - call.asked;
+    outcome->known = true;
+    outcome->code = wire::ErrorCode::request_timed_out;
+    outcome->took = now - call.asked;
   }
   return true;
 }
@@ -219,10 +223,9 @@ void Canaries::made(const AdminOutcome& outcome) {
                           outcome.code == wire::ErrorCode::invalid_partitions;
   if (is_done || by_another) return;
   const TopicView* const topic = context_.cluster().find(wire::kCanaryTopic);
-  for (std::uint32_t id = 0; id < canaries_.size(); ++id) {
-    if (context_.group(RaftGroupId(id)) == nullptr || canary_partition(topic, RaftGroupId(id)) != nullptr)
-      continue;
-    settle(RaftGroupId(id),
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    if (canary_partition(topic, group->id()) != nullptr) continue;
+    settle(group->id(),
            {.code = outcome.code, .failure = "cannot create the canary topic: " + outcome.message});
   }
 }

@@ -31,6 +31,7 @@ Controller::Controller(CoreContext& context)
       upgrade_(context_, master_),
       node_admin_(context_, upgrade_),
       authorization_(context_, master_),
+      sizing_(context_, master_),
       relay_(relay_hooks(), static_cast<std::uint64_t>(context_.env().clock.wall_ms()) << 16),
       queue_(context_, master_, upgrade_, relay_, authorization_.given()) {}
 
@@ -142,7 +143,7 @@ std::uint32_t Controller::do_work(Nanos now) {
   }
   if (live_) work += authorization_.do_work() + node_admin_.do_work(now, master_, finished_);
   notify_leader();
-  if (live_) work += queue_.do_work(now, finished_);
+  if (live_ && sizing_.advance(now)) work += queue_.do_work(now, finished_);
   return work + relay_work(now);
 }
 
@@ -196,21 +197,10 @@ void Controller::watch_age(Nanos now) {
                   .committed_change = master_.applied(),
                   .known = finished_}))
     return;
-  has_caught_up_ = has_caught_up_ || age_.current();
   context_.log().info("catalog_current", {{"current", age_.current()}, {"index", master_.applied()}});
   notify_every_core(context_.router(), [current = age_.current()](Broker& target) {
     target.context().set_catalog_current(current);
   });
-}
-
-std::optional<OtherRaftGroups> Controller::other_groups() const {
-  const BrokerOptions& here = context_.options();
-  const replica::RaftGroupCount count = group_count(master_, here);
-  const bool same_first = count.groups - count.later == here.first_groups();
-  if (count.groups <= here.groups && same_first) return std::nullopt;
-  // A partition is in a Raft group that started while this node was away.
-  const bool lacks_partitions = master_.groups_used() > RaftGroupId(here.groups);
-  return OtherRaftGroups{.count = count, .at_once = !has_caught_up_ || lacks_partitions};
 }
 
 void Controller::notify_leader() {

@@ -22,6 +22,7 @@
 #include "catalog_age.h"
 #include "esc/broker/core_context.h"
 #include "esc/broker/lifecycle.h"
+#include "initial_sizing.h"
 #include "metadata_receiver.h"
 #include "node_admin.h"
 #include "upgrade.h"
@@ -47,9 +48,8 @@ class Controller {
   [[nodiscard]] bool live() const { return live_; }
   [[nodiscard]] bool ready() const { return ready_; }
   [[nodiscard]] Nanos started_at() const { return started_at_; }
-  // Returns the cluster's number of Raft groups if this node must change its own number to match, and nullopt
-  // otherwise. See OtherRaftGroups in lifecycle.h.
-  [[nodiscard]] std::optional<OtherRaftGroups> other_groups() const;
+  [[nodiscard]] const replica::Catalog& catalog() const { return master_; }
+  [[nodiscard]] InitialSizing& sizing() { return sizing_; }
   [[nodiscard]] AdminQueue& queue() { return queue_; }
   [[nodiscard]] NodeAdmin& node_admin() { return node_admin_; }
   [[nodiscard]] Upgrade& upgrade() { return upgrade_; }
@@ -82,8 +82,7 @@ class Controller {
   Index saved_{0};
   NodeWatch watch_;
   CatalogAge age_;
-  bool has_caught_up_ = false;  // the catalog has been current at least once since startup
-  NodeId reported_;             // the leader to which this node reported the index `reported_until_`
+  NodeId reported_;  // the leader to which this node reported the index `reported_until_`
   Index reported_until_;
   Upgrade upgrade_;
   NodeAdmin node_admin_;
@@ -93,6 +92,7 @@ class Controller {
   bool ready_ = false;
   Nanos started_at_ = 0;
   AuthorizationWatch authorization_;
+  InitialSizing sizing_;
   AdminRelay relay_;
   AdminQueue queue_;
   std::uint32_t queued_changes_ = 0;                    // pending kServiceCreateTopics calls

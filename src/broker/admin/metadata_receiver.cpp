@@ -79,21 +79,27 @@ void MetadataReceiver::notify_all_partitions() {
   reconciler_.cluster_changed();
 }
 
-// Passes the node list and the preferred leader to each Raft group of this core.
+void MetadataReceiver::on_group_added(replica::RaftGroup& group) {
+  // At startup, the catalog arrives after the Raft groups.
+  if (reconciler_.version() > 0 && context_.options().injected_bug != InjectedBug::added_group_uninformed)
+    notify_group(group, true);
+}
+
 void MetadataReceiver::notify_groups() {
-  const ClusterView& cluster = context_.cluster();
-  const bool new_nodes = cluster.nodes_version() != nodes_version_;
-  nodes_version_ = cluster.nodes_version();
-  for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    replica::RaftGroup* const group = context_.group(RaftGroupId(id));
-    if (group == nullptr) continue;
-    if (new_nodes) group->set_nodes(cluster.catalog().nodes());
-    group->set_preferred_leader(cluster.chosen_leader(RaftGroupId(id)));
-    // A Raft group added after bootstrap gets its voters only from a catalog recent enough to include it.
-    if (id >= context_.options().first_groups() && id < cluster.catalog().groups().groups)
-      group->set_initial_voters(staying_nodes(cluster));
-  }
+  const std::uint64_t version = context_.cluster().nodes_version();
+  const bool new_nodes = std::exchange(nodes_version_, version) != version;
+  for (replica::RaftGroup* const group : context_.local_groups()) notify_group(*group, new_nodes);
   if (new_nodes && context_.group(RaftGroupId(0)) != nullptr) warn_if_leaving();
+}
+
+void MetadataReceiver::notify_group(replica::RaftGroup& group, bool new_nodes) {
+  const ClusterView& cluster = context_.cluster();
+  if (new_nodes) group.set_nodes(cluster.catalog().nodes());
+  group.set_preferred_leader(cluster.chosen_leader(group.id()));
+  // A Raft group added after bootstrap gets its voters only from a catalog recent enough to include it.
+  const std::uint32_t id = group.id().value();
+  if (id >= context_.options().first_groups() && id < cluster.catalog().groups().groups)
+    group.set_initial_voters(staying_nodes(cluster));
 }
 
 void MetadataReceiver::warn_if_leaving() {
@@ -113,18 +119,15 @@ void MetadataReceiver::warn_if_leaving() {
 
 void MetadataReceiver::raise_levels() {
   const FeatureLevel level = context_.cluster().level();
-  for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    replica::RaftGroup* const group = context_.group(RaftGroupId(id));
-    if (group != nullptr && group->level() < level) group->raise_level(level);
+  for (replica::RaftGroup* const group : context_.local_groups()) {
+    if (group->level() < level) group->raise_level(level);
   }
 }
 
 bool MetadataReceiver::levels_settled() const {
-  for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    const replica::RaftGroup* const group = context_.group(RaftGroupId(id));
-    if (group != nullptr && group->leading() && group->level() < context_.cluster().level()) return false;
-  }
-  return true;
+  return std::ranges::none_of(context_.local_groups(), [this](const replica::RaftGroup* group) {
+    return group->leading() && group->level() < context_.cluster().level();
+  });
 }
 
 }  // namespace esc::broker

@@ -35,6 +35,7 @@ class MetadataReceiver {
   void receive(MetadataCall& call);
   // Applies the topic's settings to a newly created partition.
   void on_partition(replica::Partition& partition);
+  void on_group_added(replica::RaftGroup& group);
   std::uint32_t do_work();
 
  private:
@@ -44,6 +45,7 @@ class MetadataReceiver {
   void notify_all_partitions();
   // Passes the node list and the preferred leader to each Raft group of this core.
   void notify_groups();
+  void notify_group(replica::RaftGroup& group, bool new_nodes);
   void warn_if_leaving();
   void raise_levels();
   // Returns true if all Raft groups that this core leads have reached the cluster's feature level.

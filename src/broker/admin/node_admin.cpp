@@ -25,11 +25,8 @@ replica::NodeRecord own_record(const BrokerOptions& options) {
 
 // Returns true if a Raft group of this core may still count the node as a member.
 bool counts(CoreContext& here, NodeId node) {
-  for (std::uint32_t id = 0; id < here.options().groups; ++id) {
-    const replica::RaftGroup* group = here.group(RaftGroupId(id));
-    if (group != nullptr && group->may_count(node)) return true;
-  }
-  return false;
+  return std::ranges::any_of(here.local_groups(),
+                             [node](const replica::RaftGroup* group) { return group->may_count(node); });
 }
 
 }  // namespace

@@ -8,9 +8,9 @@
 namespace esc::broker {
 
 bool Reconciler::settled(std::uint64_t version) const {
-  for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    const replica::RaftGroup* group = context_.group(RaftGroupId(id));
-    if (group == nullptr || !group->leading()) continue;
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    const std::uint32_t id = group->id().value();
+    if (!group->leading()) continue;
     if (id >= groups_.size() || groups_[id].term != group->term() || groups_[id].done < version) return false;
   }
   return true;
@@ -20,10 +20,8 @@ std::uint32_t Reconciler::do_work() {
   if (version_ == 0) return 0;
   groups_.resize(context_.options().groups);
   std::uint32_t work = 0;
-  for (std::uint32_t id = 0; id < groups_.size(); ++id) {
-    replica::RaftGroup* group = context_.group(RaftGroupId(id));
-    if (group == nullptr) continue;
-    RaftGroupState& state = groups_[id];
+  for (replica::RaftGroup* const group : context_.local_groups()) {
+    RaftGroupState& state = groups_[group->id().value()];
     const Term term = group->leading() ? group->term() : Term(0);
     if (state.term != term) {
       state = RaftGroupState{};

@@ -96,9 +96,8 @@ void respond(Broker& broker, LogDirs& all) {
 
 std::vector<Row> collect(Broker& broker) {
   std::vector<Row> rows;
-  for (std::uint32_t id = 0; id < broker.context().options().groups; ++id) {
-    const replica::RaftGroup* group = broker.context().group(RaftGroupId(id));
-    if (group == nullptr) continue;
+  for (const replica::RaftGroup* const group : broker.context().local_groups()) {
+    const std::uint32_t id = group->id().value();
     for (const replica::Partition* partition : group->partitions()) {
       rows.push_back({id, partition->identity().topic, partition->identity().index,
                       static_cast<std::int64_t>(partition->stored_bytes())});

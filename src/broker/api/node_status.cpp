@@ -145,6 +145,11 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
     broker.request_manager().protocol_error(request, "no memory for the status");
     return;
   }
+  // The core of a Raft group that was just added may not have opened it yet.
+  for (RaftGroupId id(0); id.value() < groups; ++id) {
+    room.groups[id.value()].group_id = static_cast<std::int32_t>(id.value());
+    room.groups[id.value()].core = static_cast<std::int32_t>(broker.context().router().core_of(id).value());
+  }
   ask_every_core(
       broker.context().router(),
       [room](Broker& target) {
@@ -175,7 +180,7 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
 
 void describe_canaries(const CanaryOutcomes& canaries, std::span<StatusResponse::Group> groups) {
   for (std::size_t id = 0; id < canaries.size(); ++id) {
-    if (!canaries[id].wanted) continue;
+    if (!canaries[id].known) continue;
     groups[id].canary_us = canaries[id].took / kMicrosecond;
     groups[id].canary_error = canaries[id].code;
     groups[id].canary_message = canaries[id].failure;
@@ -306,7 +311,6 @@ void describe_group(Broker& broker, const replica::RaftGroup& group, std::span<S
   const raft::Core& core = group.core();
   const RaftGroupView& view = broker.context().cluster().group(group.id());
   const Nanos now = broker.context().env().clock.now();
-  answer.group_id = static_cast<std::int32_t>(group.id().value());
   answer.role = static_cast<std::int8_t>(core.role());
   answer.serving = group.leading();
   answer.term = static_cast<std::int64_t>(core.term().value());

@@ -36,9 +36,7 @@ std::int32_t allowed_sections(CoreContext& context, const Request& request) {
 
 std::map<std::string, std::int64_t> count_abort_markers(CoreContext& context) {
   std::map<std::string, std::int64_t> counts;
-  for (std::uint32_t id = 0; id < context.options().groups; ++id) {
-    const replica::RaftGroup* const group = context.group(RaftGroupId(id));
-    if (group == nullptr) continue;
+  for (const replica::RaftGroup* const group : context.local_groups()) {
     for (const replica::Partition* partition : group->partitions()) {
       const auto& aborted = partition->memory().transactions.aborted;
       if (aborted.empty() || partition->deleted()) continue;

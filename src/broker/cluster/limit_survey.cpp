@@ -41,9 +41,8 @@ void LimitSurvey::do_work(Nanos now) {
   next_ = now + kSecond;
   CoreContext& context = broker_.context();
   bool disk_full = false;
-  for (RaftGroupId id(0); id < RaftGroupId(context.options().groups); ++id) {
-    replica::RaftGroup* const group = context.group(id);
-    if (group == nullptr) continue;
+  for (replica::RaftGroup* const group : context.local_groups()) {
+    const RaftGroupId id = group->id();
     disk_full = disk_full || group->disk_full();
     // Only the leader enforces the limits of a Raft group.
     if (!group->leading()) continue;

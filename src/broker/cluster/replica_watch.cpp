@@ -17,11 +17,10 @@ constexpr Nanos kInSyncBehindMax = 10 * kSecond;
 void ReplicaWatch::do_work(Nanos now) {
   if (now < next_) return;
   next_ = now + kInterval;
-  for (std::uint32_t id = 0; id < groups_.size(); ++id) {
-    if (replica::RaftGroup* group = context_.group(RaftGroupId(id))) {
-      measure(*group, groups_[id], now);
-      look(*group, groups_[id], now);
-    }
+  for (replica::RaftGroup* const group : context_.local_groups()) {
+    Watched& watched = groups_[group->id().value()];
+    measure(*group, watched, now);
+    look(*group, watched, now);
   }
 }
 

@@ -26,7 +26,8 @@ class ReplicaWatch {
   // because of a reconnect or a dropped message.
   static constexpr Nanos kReportAgain = 500 * kMillisecond;
 
-  explicit ReplicaWatch(CoreContext& context) : context_(context), groups_(context.options().groups) {}
+  explicit ReplicaWatch(CoreContext& context)
+      : context_(context), groups_(context.options().groups_capacity()) {}
   void do_work(Nanos now);
   void on_in_sync(RaftGroupId group, NodeId from, std::uint64_t term, ByteView payload) {
     groups_[group.value()].heard.take(from, term, payload);

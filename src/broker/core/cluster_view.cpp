@@ -63,6 +63,12 @@ bool ClusterView::takes_access_settings() {
   return true;
 }
 
+void ClusterView::raise_group_count(std::uint32_t groups) {
+  groups_.resize(groups);
+  in_sync_.resize(groups);
+  order_leaders();
+}
+
 void ClusterView::order_leaders() {
   std::vector<NodeId> all;
   for (const bool leaving : {false, true}) {

@@ -28,7 +28,7 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
       file_options_(options),
       options_(options),
       cluster_(options.topic_defaults, options.groups, known_nodes(options), options.node),
-      groups_(options.groups, nullptr),
+      groups_(options.groups_capacity(), nullptr),
       knows_clients_(std::ranges::any_of(options.listener_rules,
                                          [](const ListenerRules& rules) {
                                            return rules.requires_authentication || rules.takes_certificates;
@@ -39,13 +39,21 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
 
 void CoreContext::add_group(replica::RaftGroup& group) {
   groups_[group.id().value()] = &group;
+  local_groups_.push_back(&group);
   if (group.id() != RaftGroupId(0)) group.set_catalog_current(cluster_.current());
+}
+
+void CoreContext::raise_group_count(replica::RaftGroupCount count) {
+  ESC_ASSERT(count.groups <= groups_.size() && count.groups - count.later == options_.first_groups());
+  options_.groups = count.groups;
+  options_.later_groups = count.later;
+  cluster_.raise_group_count(count.groups);
 }
 
 void CoreContext::set_catalog_current(bool current) {
   cluster_.set_current(current);
-  for (std::uint32_t id = 1; id < options_.groups; ++id) {  // Raft group 0 stores the catalog itself
-    if (groups_[id] != nullptr) groups_[id]->set_catalog_current(current);
+  for (replica::RaftGroup* const group : local_groups_) {  // Raft group 0 stores the catalog itself
+    if (group->id() != RaftGroupId(0)) group->set_catalog_current(current);
   }
 }
 

@@ -50,7 +50,7 @@ bool KnownTopics::shows(const coord::Viewer& viewer, std::string_view topic) con
 }
 
 Coordinators::Coordinators(CoreContext& context)
-    : context_(context), topics_(context), machines_(context.options().groups) {}
+    : context_(context), topics_(context), machines_(context.options().groups_capacity()) {}
 
 bool is_current(const ClusterView& cluster, std::string_view topic, const coord::TopicOffsets& offsets) {
   const TopicView* view = cluster.find(topic);
@@ -197,11 +197,10 @@ std::uint32_t Coordinators::do_work(Nanos now) {
   std::uint32_t work = 0;
   const bool check_topics = now >= next_topic_check_;
   if (check_topics) next_topic_check_ = now + kTopicCheckInterval;
-  for (std::uint32_t id = 0; id < machines_.size(); ++id) {
-    if (context_.group(RaftGroupId(id)) == nullptr) continue;
-    Machine& here = machine(RaftGroupId(id));
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    Machine& here = machine(group->id());
     follow(here);
-    here.coordinator->tick(now, context_.group(RaftGroupId(id))->time());
+    here.coordinator->tick(now, group->time());
     if (check_topics) forget_topics(here);
     work += flush(here);
   }

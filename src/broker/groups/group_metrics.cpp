@@ -168,15 +168,14 @@ void GroupMetrics::count_consumer_groups() {
 void GroupMetrics::count_raft_groups() {
   replica::CompactionStats compaction;
   replica::EventIdStats ids;
-  for (std::uint32_t id = 0; id < context_.options().groups; ++id) {
-    const replica::RaftGroup* const group = context_.group(RaftGroupId(id));
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    const std::uint32_t id = group->id().value();
     // An added Raft group may still wait for other nodes to open it. Do not report it as leaderless.
-    const bool waits =
-        id >= context_.options().first_groups() && group != nullptr && group->term() == Term(0);
-    if (group == nullptr || waits) continue;
+    const bool waits = id >= context_.options().first_groups() && group->term() == Term(0);
+    if (waits) continue;
     add(compaction, group->stats().compaction);
     add(ids, group->event_id_stats());
-    RaftGroup& shown = raft_groups_.try_emplace(RaftGroupId(id), scope_, RaftGroupId(id)).first->second;
+    RaftGroup& shown = raft_groups_.try_emplace(group->id(), scope_, group->id()).first->second;
     shown.show(*group);
     shown.show_lags(context_, replicas_, scope_, *group);
   }

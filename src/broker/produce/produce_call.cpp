@@ -58,10 +58,9 @@ void on_committed(replica::CommitWaiter& waiter, Errc code) {
 // Waits until each Raft group has committed the appended batches.
 void await_commits(CoreContext& context, ProduceCall& call) {
   call.uncommitted = 1;
-  for (std::uint32_t id = 0; id < call.waiters.size(); ++id) {
-    replica::RaftGroup* const group = context.group(RaftGroupId(id));
-    if (group == nullptr) continue;  // another core owns this Raft group and its waiter
-    replica::CommitWaiter& waiter = call.waiters[id];
+  for (replica::RaftGroup* const group : context.local_groups()) {
+    if (group->id().value() >= call.waiters.size()) break;  // the call has no batch for this or a later one
+    replica::CommitWaiter& waiter = call.waiters[group->id().value()];
     if (waiter.index == Index(0) || context.options().injected_bug == InjectedBug::produce_without_commit)
       continue;
     ++call.uncommitted;

@@ -27,7 +27,7 @@ void TransactionRouter::send(txn::Message message) {
 
 std::uint32_t TransactionRouter::do_work() {
   std::uint32_t work = 0;
-  for (RaftGroupId id(0); id.value() < waiting_.size(); ++id) {
+  for (RaftGroupId id(0); id.value() < context_.options().groups; ++id) {
     if (waiting_[id.value()].empty() || context_.shutting_down()) continue;
     replica::RaftGroup* const group = context_.group(id);
     if (group == nullptr) send_to_core(id);

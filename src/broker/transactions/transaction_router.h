@@ -15,7 +15,8 @@ namespace esc::broker {
 
 class TransactionRouter {
  public:
-  explicit TransactionRouter(CoreContext& context) : context_(context), waiting_(context.options().groups) {}
+  explicit TransactionRouter(CoreContext& context)
+      : context_(context), waiting_(context.options().groups_capacity()) {}
 
   // Queues a message that this core cannot deliver directly, because the destination Raft group belongs to
   // another core or has its leader on another node. do_work() sends the queued messages.

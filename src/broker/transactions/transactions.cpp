@@ -27,7 +27,7 @@ Transactions::Transactions(CoreContext& context, Coordinators& groups, obs::Scop
       groups_(groups),
       transaction_router_(context),
       metrics_(metrics),
-      machines_(context.options().groups) {}
+      machines_(context.options().groups_capacity()) {}
 
 Transactions::Machine& Transactions::machine(RaftGroupId group) {
   auto& slot = machines_[group.value()];
@@ -77,18 +77,17 @@ bool Transactions::on_committed(RaftGroupId group, Index index, WallMs timestamp
 
 std::uint32_t Transactions::do_work(Nanos now) {
   std::uint32_t work = 0;
-  for (RaftGroupId id(0); id < RaftGroupId(context_.options().groups); ++id) {
-    replica::RaftGroup* const group = context_.group(id);
-    if (group == nullptr) continue;
+  for (replica::RaftGroup* const group : context_.local_groups()) {
     for (txn::Message& message : group->participant().take_messages(now)) {
       send(std::move(message));
       ++work;
     }
   }
-  for (RaftGroupId id(0); id < RaftGroupId(context_.options().first_groups()); ++id) {
-    if (context_.group(id) == nullptr) continue;
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    const RaftGroupId id = group->id();
+    if (id >= RaftGroupId(context_.options().first_groups())) break;
     Machine& here = machine(id);
-    if (follow(here)) here.coordinator.tick(context_.group(id)->time());
+    if (follow(here)) here.coordinator.tick(group->time());
     work += flush(here);
     metrics_.show(id, here.coordinator, here.term != Term(0), now);
   }

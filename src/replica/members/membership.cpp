@@ -558,7 +558,7 @@ void Membership::log_waiting(Nanos now) {
                         {"seconds", (now - waiting_since_) / kSecond},
                         {"what", std::string_view(what)},
                         {"cause", "an added Raft group starts when every node has opened it"},
-                        {"fix", "restart the nodes that esctl cluster raft-groups lists, one at a time"}});
+                        {"fix", "run esctl cluster raft-groups to see which nodes have not opened it"}});
   }
   group_.context.logger.warn(
       "group_waits",

@@ -38,6 +38,11 @@ def restart(node: Node) -> None:
     node.wait_ready()
 
 
+def have_opened(cluster: Cluster, groups: int) -> None:
+    for node in cluster.alive():
+        eventually(lambda node=node: f"raft_groups_opened groups={groups}" in node.log(), 60, what=f"node {node.number} opens the Raft groups")
+
+
 def all_serve(context: Context, cluster: Cluster, groups: int) -> None:
     """Every node votes in so many groups, and each group has its leader."""
     cluster.groups = groups
@@ -62,8 +67,10 @@ def nodes_that_joined_lead_once_a_living_cluster_has_more_groups(context: Contex
     check("cannot be reduced (now 3)" in refused, f"fewer groups: {refused}")
     refused = esctl(context, cluster, "cluster", "groups", "1000", code=1)
     check("64 Raft groups at most" in refused, f"too many groups: {refused}")
-    said = esctl(context, cluster, "cluster", "groups", "5")
-    check("Restart nodes 1, 2, 3, 4, 5" in said, f"what is to be done: {said}")
+    said = esctl(context, cluster, "--timeout", "60", "cluster", "groups", "5")
+    check("5 configured, 5 in use" in said, f"the result: {said}")
+    all_serve(context, cluster, 5)
+    check(not any("starting_anew" in node.log() for node in cluster.nodes), "no node has restarted")
 
     offsets = committed(cluster, "g", "load", 3)
     for node in cluster.nodes:
@@ -72,7 +79,7 @@ def nodes_that_joined_lead_once_a_living_cluster_has_more_groups(context: Contex
         node.spawn()
         node.wait_ready()
         load.wait_progress()
-        eventually(lambda: is_healthy(context, cluster), 60, what="the cluster is well while groups wait for nodes")
+        eventually(lambda: is_healthy(context, cluster), 60, what="the cluster is healthy after the restart")
         web = Web(web_port(node))
         check_equal(web.ask("GET", "/readyz").status, 200, f"readiness of node {node.number}")
         eventually(lambda web=web: web.get("/api/state")["level"] == "ok", what="the console calls the cluster well")
@@ -116,11 +123,9 @@ def a_node_that_was_away_a_blank_disk_an_old_copy_and_a_new_node_take_the_cluste
     copy = f"{away.data_dir}.copy"
     shutil.copytree(away.data_dir, copy)
     esctl(context, cluster, "cluster", "groups", "5")
-    for node in (cluster[1], cluster[2]):
-        # Both are needed: whoever is restarted interrupts the writes.
-        restart(node)
-        load.wait_progress()
-    check_equal([len(node.groups()) for node in cluster.alive()], [5, 5], "groups of the nodes that were there")
+    have_opened(cluster, 5)
+    check("Check that node 3 is up" in told(context, cluster, "groups")["to_do"], "what is to be done")
+    load.wait_progress()
     away.spawn()
     away.wait_ready()
     all_serve(context, cluster, 5)
@@ -150,6 +155,40 @@ def a_node_that_was_away_a_blank_disk_an_old_copy_and_a_new_node_take_the_cluste
     load.finish()
 
 
+@test(timeout=300)
+def a_new_cluster_gets_raft_groups_for_the_cores_of_its_smallest_node(context: Context) -> None:
+    cluster = Cluster(context, groups=0, tuning=STEADY.replace("cores = 1", "cores = 8\nidle = 'park'") + "[tuning.wal]\nsegment_bytes = '4MiB'\n")
+    cluster[2].config.write_text(cluster[2].config.read_text().replace("cores = 8", "cores = 4"))
+    cluster.start().create_topic("first", 6)
+    all_serve(context, cluster, 6)
+    eventually(lambda: [group["partitions"] for group in cluster[2].groups()] == [1] * 6, what="the first topic uses all Raft groups")
+    check(not any("starting_anew" in node.log() for node in cluster.nodes), "no node has restarted")
+    for partition in range(6):
+        cluster.produce("first", partition, [b"kept"])
+    restart(cluster[2])
+    all_serve(context, cluster, 6)
+    for partition in range(6):
+        check_equal([r.value for r in cluster.read("first", partition)], [b"kept"], f"first/{partition}")
+    cores = eventually(lambda: Web(web_port(cluster[2])).get("/api/nodes/2").get("data_cores"), what="the console lists the cores")
+    check_equal([[group["group"] for group in core["raft_groups"]] for core in cores], [[0, 3], [1], [4], [2, 5]], "the Raft groups of each core")
+
+
+@test(timeout=300)
+def the_cluster_is_healthy_while_added_raft_groups_wait_for_a_node(context: Context) -> None:
+    cluster = Cluster(context, tuning=STEADY).start()
+    obstacle = Path(cluster[3].data_dir, "group-4")
+    obstacle.touch()
+    esctl(context, cluster, "--timeout", "5", "cluster", "groups", "5")
+    check(cluster[3].wait_log("raft_groups_not_opened .*group-4"), "the log names the cause")
+    eventually(lambda: is_healthy(context, cluster), 60, what="the cluster is healthy")
+    for node in cluster.nodes:
+        web = Web(web_port(node))
+        check_equal(web.ask("GET", "/readyz").status, 200, f"readiness of node {node.number}")
+        eventually(lambda web=web: web.get("/api/state")["level"] == "ok", what="the console reports no problem")
+    obstacle.unlink()
+    all_serve(context, cluster, 5)
+
+
 def pledge(node: Node, group: int, founders: list[int]) -> None:
     """As if the node had promised to begin the group with these, a moment ago (docs/formats/incarnation.md)."""
     path = Path(node.data_dir, f"group-{group}", "incarnation")
@@ -163,14 +202,16 @@ def pledge(node: Node, group: int, founders: list[int]) -> None:
 @test(timeout=300)
 def a_group_that_waits_for_a_removed_node_begins_without_its_directories(context: Context) -> None:
     cluster = Cluster(context).start()
+    check_equal(cluster[3].stop(), 0, "exit code of node 3")
     esctl(context, cluster, "cluster", "groups", "4")
+    have_opened(cluster, 4)
     for node in cluster.nodes[:2]:
-        restart(node)
         check_equal(node.stop(), 0, f"exit code of node {node.number}")
         pledge(node, 3, [1, 2, 3, 4])
         node.spawn()
         node.wait_ready()
-    restart(cluster[3])
+    cluster[3].spawn()
+    cluster[3].wait_ready()
     for node in cluster.nodes[:2]:
         check(node.wait_log("group_waits .*node 4 was removed during the bootstrap.*remove its directory group-3"), "the log says what to do")
         check_equal(node.stop(), 0, f"exit code of node {node.number}")
@@ -183,8 +224,8 @@ def a_group_that_waits_for_a_removed_node_begins_without_its_directories(context
 @test()
 def a_node_alone_gets_more_groups(context: Context) -> None:
     server = context.start(*QUICK, "--groups", "1")
-    code, out, err = run_to_end(context.esctl, "--bootstrap", server.bootstrap, "cluster", "groups", "3")
-    check(code == 0 and "Restart node 1" in out, f"cluster groups: {code} {out}{err}")
+    code, out, err = run_to_end(context.esctl, "--bootstrap", server.bootstrap, "--timeout", "60", "cluster", "groups", "3")
+    check(code == 0 and "3 configured, 3 in use" in out, f"cluster groups: {code} {out}{err}")
     server.stop()
     server.start(*QUICK, "--groups", "1")
     with server.connect() as client:
@@ -200,10 +241,11 @@ def a_survivor_of_a_lost_majority_goes_on_while_new_groups_wait(context: Context
     cluster.create_topic("t", 3)
     for partition in range(3):
         cluster.produce("t", partition, [b"acknowledged"])
+    check_equal(cluster[3].stop(), 0, "exit code of node 3")
     esctl(context, cluster, "cluster", "groups", "5")
     survivor, *lost = cluster.nodes
-    restart(survivor)
-    for node in cluster.nodes:
+    have_opened(cluster, 5)
+    for node in cluster.alive():
         check_equal(node.stop(), 0, f"exit code of node {node.number}")
     for node in lost:
         shutil.rmtree(node.data_dir)
@@ -227,7 +269,7 @@ def a_node_alone_with_more_groups_grows_into_a_cluster(context: Context) -> None
     first.spawn()
     first.wait_ready()
     esctl(context, cluster, "cluster", "groups", "3")
-    restart(first)
+    have_opened(cluster, 3)
     cluster.create_topic("t", 3)
     for partition in range(3):
         cluster.produce("t", partition, [b"alone"])

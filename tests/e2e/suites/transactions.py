@@ -365,8 +365,6 @@ def transactions_go_on_while_the_cluster_gets_more_groups(context: Context) -> N
     cluster, reader = start(context)
     undecided = Undecided(cluster)
     esctl(context, cluster, "cluster", "groups", "5")
-    for node in cluster.nodes:
-        restart(node)
     all_serve(context, cluster, 5)
     cluster.create_topic("wide", 5)
     undecided.check_open()

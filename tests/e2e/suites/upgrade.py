@@ -26,6 +26,7 @@ from suites.current_clients import CONSUMER_GROUP_HEARTBEAT
 from suites.dedup import WINDOW, numbers_of, produce_events, stock_producer
 from suites.esctl_bundle import RECENT_FILES, collect, missing
 from suites.groups import Member, committed
+from suites.more_groups import all_serve, restart
 from suites.producers import IDEMPOTENT
 from suites.revocation import check_new_password_ends_the_old
 from suites.settings import alter
@@ -520,3 +521,20 @@ def a_debug_bundle_has_the_status_and_settings_of_earlier_releases(context: Cont
         check(files["node-1/status.json"]["groups"] and files["node-1/settings.json"] and files["node-1/end-offsets.json"], version)
         check(SECRET not in repr(files), f"the bundle of {version} contains the cluster secret")
         cluster[1].kill()
+
+
+@test(timeout=300)
+def added_raft_groups_start_when_the_node_of_the_last_release_has_restarted(context: Context) -> None:
+    old = released(context, "0.3.0")
+    cluster = start_with(context, old)
+    for node in cluster.nodes[:2]:
+        node.binary = context.escd
+        restart(node)
+    check("0.3.0 or older needs a restart" in esctl(context, cluster, "cluster", "raft-groups", "4"), "the command names the next step")
+    restart(cluster[3])
+    all_serve(context, cluster, 4)
+    cluster.create_topic("wide", 4)
+    install([cluster[1]], old)  # the last release opens a replica that was created at run time
+    restart(cluster[1])
+    all_serve(context, cluster, 4)
+    check("group_put_aside" not in cluster[1].log(), "the node has kept its replicas")

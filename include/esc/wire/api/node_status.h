@@ -115,6 +115,8 @@ struct NodeStatusResponse {
     String canary_message{};                   // readable details of canary_error; may be empty
     // The number of partitions in this Raft group. Like `topics` below, it excludes the canary topic.
     std::int32_t topic_partitions = -1;
+    // The data core that runs the replica. Releases up to 0.3.0 report -1 and use group_id mod cores.
+    std::int32_t core = -1;
 
     static void describe(auto& field, auto& self) {
       field("group_id", self.group_id);
@@ -142,6 +144,7 @@ struct NodeStatusResponse {
       field(4, "canary_error", self.canary_error, {.since = 0});
       field(5, "canary_trouble", self.canary_message, {.since = 0});
       field(6, "topic_partitions", self.topic_partitions, {.since = 0});
+      field(7, "core", self.core, {.since = 0});
     }
   };
 

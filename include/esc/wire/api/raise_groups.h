@@ -1,6 +1,6 @@
 // RaiseGroups (key 20005), version 0, is a private API with which `esctl cluster raft-groups` increases the
-// number of Raft groups. Any node accepts it and responds when the change is committed. Each node opens the
-// new Raft groups at its next start.
+// number of Raft groups. Any node accepts it and responds when the change is committed. Each node then opens
+// the new Raft groups.
 #pragma once
 
 #include "esc/wire/api.h"

@@ -1,0 +1,52 @@
+// Gives a new cluster enough Raft groups for its data cores (docs/decisions/0011-raft-group-count.md).
+//
+// The leader of Raft group 0 asks all nodes for their number of data cores and raises the number of Raft
+// groups. It delays catalog changes until the new Raft groups have leaders, so that the first topic uses all
+// of them. A cluster is new until its first topic is created.
+//
+// Threading: the core of Raft group 0.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "esc/broker/core_context.h"
+
+namespace esc::broker {
+
+class InitialSizing {
+ public:
+  // How long each leader delays catalog changes at most. Clients usually time out after 30 seconds.
+  static constexpr Nanos kTimeout = 15 * kSecond;
+
+  InitialSizing(CoreContext& context, const replica::Catalog& master) : context_(context), master_(master) {}
+
+  // Returns true if other catalog changes may be proposed.
+  [[nodiscard]] bool advance(Nanos now);
+  // Handles kServiceCoresRequest and kServiceCores.
+  void on_service(NodeId from, peer::Service service);
+
+ private:
+  // Returns 0 if this node's configuration sets the number of Raft groups, which prevents growth.
+  [[nodiscard]] std::uint32_t own_cores() const;
+  // Returns nullopt while the result depends on a node that has not responded.
+  [[nodiscard]] std::optional<std::uint32_t> wanted_groups(Nanos now);
+  // Returns true when the cluster has its number of Raft groups, and all of them can get partitions.
+  [[nodiscard]] bool grow(Nanos now);
+
+  // The state of one term of leadership.
+  struct Attempt {
+    Term term{};
+    Nanos deadline = 0;
+    Nanos next_request = 0;
+    std::map<NodeId, std::uint32_t> cores{};
+    Index proposal{};
+    bool finished = false;
+  };
+
+  CoreContext& context_;
+  const replica::Catalog& master_;
+  Attempt attempt_;
+};
+
+}  // namespace esc::broker

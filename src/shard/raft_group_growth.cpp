@@ -1,0 +1,130 @@
+#include "raft_group_growth.h"
+
+#include "esc/broker/lifecycle.h"
+#include "esc/replica/new_replica.h"
+
+namespace esc::shard {
+namespace {
+
+constexpr Nanos kCreateRetryInterval = 5 * kSecond;
+constexpr std::uint64_t kIncarnationStream = 0x67726f77;
+
+}  // namespace
+
+RaftGroupGrowth::RaftGroupGrowth(Node& node, obs::LogSource log)
+    : node_(node),
+      shard_(*node.shards().front()),
+      log_(log),
+      opened_(shard_.placement().size()),
+      placement_(shard_.placement()),
+      prng_(Prng(shard_.options().seed).fork(kIncarnationStream)),
+      calls_(node.mesh().cores()) {
+  run = [](SideCall& call) {
+    auto& self = static_cast<RaftGroupGrowth&>(call);
+    self.created_ = self.create_files();
+  };
+  done = [](SideCall& call, broker::Broker&) { --static_cast<RaftGroupGrowth&>(call).pending_; };
+}
+
+// A Raft group gets partitions only after all members have opened it. Therefore only a node that is new, or
+// that has lost data, restarts here.
+bool RaftGroupGrowth::check_catalog() {
+  const replica::Catalog& catalog = broker::committed_catalog(shard_.broker());
+  const replica::RaftGroupCount count = catalog.groups();
+  if (count.groups == 0) return true;
+  if (count.groups - count.later == shard_.options().broker.first_groups() &&
+      catalog.groups_used() <= RaftGroupId(opened_))
+    return true;
+  node_.control().restart_with(
+      count, "the cluster has " + std::to_string(count.groups) + " Raft groups, but this node has opened " +
+                 std::to_string(opened_) + "; the node restarts to open all of them");
+  return false;
+}
+
+std::uint32_t RaftGroupGrowth::do_work(Nanos now) {
+  if (busy()) return 0;
+  switch (step_) {
+    case Step::idle: return begin(now) ? 1 : 0;
+    case Step::create:
+      if (created_) {
+        send_to_cores(Step::announce);
+      } else {
+        on_files_failed(now);
+      }
+      break;
+    case Step::announce: send_to_cores(Step::open); break;
+    case Step::open:
+      step_ = Step::idle;
+      opened_ = target_.groups;
+      log_.info("raft_groups_opened", {{"groups", opened_}});
+      break;
+  }
+  return 1;
+}
+
+bool RaftGroupGrowth::begin(Nanos now) {
+  const broker::CoreContext& context = shard_.broker().context();
+  if (context.cluster().catalog().groups().groups <= opened_ || now < retry_at_) return false;
+  target_ = context.cluster().catalog().groups();
+  placement_.extend(target_.groups, shard_.leader_share());
+  wals_.resize(target_.groups);
+  step_ = Step::create;
+  pending_ = 1;
+  shard_.run_on_side_thread(node_.control().file_thread, *this);
+  return true;
+}
+
+// The number is saved only after the large files exist, so that a full disk cannot prevent the next start.
+Status RaftGroupGrowth::create_files() {
+  const auto manager = [this](RaftGroupId id) -> const RaftGroupManager& {
+    return node_.shards()[placement_.core_of(id).value()]->group_manager();
+  };
+  for (RaftGroupId id(opened_); id.value() < target_.groups; ++id) {
+    if (wals_[id.value()] != nullptr) continue;
+    auto wal = manager(id).create_files(id);
+    if (!wal) return std::unexpected(wal.error());
+    wals_[id.value()] = std::move(*wal);
+  }
+  Status status = node_.control().save_group_count(target_);
+  for (RaftGroupId id(opened_); status && id.value() < target_.groups; ++id)
+    status = replica::create_incarnation(node_.files(), prng_, manager(id).options_of(id));
+  return status;
+}
+
+void RaftGroupGrowth::on_files_failed(Nanos now) {
+  step_ = Step::idle;
+  retry_at_ = now + kCreateRetryInterval;
+  const Error& error = created_.error();
+  if (error.code == Errc::already_exists)
+    return node_.control().restart_with(target_, error.message + "; the node restarts to recover it");
+  log_.warn("raft_groups_not_opened",
+            {{"cause", error.message},
+             {"fix", "free disk space or correct the cause; the node retries every 5 seconds"}});
+}
+
+void RaftGroupGrowth::send_to_cores(Step step) {
+  step_ = step;
+  pending_ = static_cast<std::uint32_t>(calls_.size());
+  for (CoreId core(0); core.value() < calls_.size(); ++core) {
+    CoreCall& sent = calls_[core.value()];
+    sent.growth = this;
+    sent.target = core;
+    sent.run = [](broker::Call& call, broker::Broker& target) {
+      RaftGroupGrowth& self = *static_cast<CoreCall&>(call).growth;
+      self.run_on_core(*self.node_.shards()[call.target.value()]);
+      target.context().router().reply(call);
+    };
+    sent.done = [](broker::Call& call, broker::Broker&) { --static_cast<CoreCall&>(call).growth->pending_; };
+    shard_.broker().context().router().send(sent);
+  }
+}
+
+void RaftGroupGrowth::run_on_core(Shard& shard) {
+  if (step_ == Step::announce) return shard.raise_group_count(target_, placement_);
+  std::vector<RaftGroupId> ids = placement_.groups_of(shard.core());
+  std::erase_if(ids, [this](RaftGroupId id) { return id.value() < opened_; });
+  if (Status status = shard.group_manager().open_new(ids, wals_); !status)
+    node_.control().fail(status.error().message);
+}
+
+}  // namespace esc::shard

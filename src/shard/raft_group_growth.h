@@ -1,0 +1,58 @@
+// Opens the Raft groups that the catalog has and this node lacks, while the node serves clients
+// (docs/decisions/0055-raft-groups-at-run-time.md). Each step ends everywhere before the next one begins:
+//
+//   create    the file thread creates the WALs, saves the new number, and writes the incarnation files
+//   announce  each core extends its tables, so that it accepts messages about the new Raft groups
+//   open      each core opens its new replicas
+//
+// Threading: core 0. During a step, the file thread or the other cores use the members below `step_`.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "esc/shard/node.h"
+
+namespace esc::shard {
+
+class RaftGroupGrowth : private broker::SideCall {
+ public:
+  RaftGroupGrowth(Node& node, obs::LogSource log);
+
+  // Requests a restart and returns false if the committed catalog does not fit the open Raft groups. That
+  // catalog must not reach the cores, so call this function before each Broker::do_work().
+  [[nodiscard]] bool check_catalog();
+  std::uint32_t do_work(Nanos now);
+  // Returns true while another thread works on a step.
+  [[nodiscard]] bool busy() const { return pending_ > 0; }
+  // Returns the number of Raft groups that are open on their cores.
+  [[nodiscard]] std::uint32_t opened() const { return opened_; }
+
+ private:
+  enum class Step : std::uint8_t { idle, create, announce, open };
+  struct CoreCall : broker::Call {
+    RaftGroupGrowth* growth = nullptr;
+  };
+
+  [[nodiscard]] bool begin(Nanos now);
+  [[nodiscard]] Status create_files();
+  void on_files_failed(Nanos now);
+  void send_to_cores(Step step);
+  void run_on_core(Shard& shard);
+
+  Node& node_;
+  Shard& shard_;  // of core 0
+  obs::LogSource log_;
+  std::uint32_t pending_ = 0;
+  Nanos retry_at_ = 0;
+  Step step_ = Step::idle;
+  std::uint32_t opened_;
+  replica::RaftGroupCount target_;
+  RaftGroupPlacement placement_;
+  std::vector<std::unique_ptr<wal::Log>> wals_;  // indexed by Raft group id; kept for a retry
+  Prng prng_;
+  Status created_;
+  std::vector<CoreCall> calls_;
+};
+
+}  // namespace esc::shard
