@@ -73,6 +73,7 @@ MODULE_BANS = {
     "broker": (re.compile(r"\b(store|wal)::|\besc/(store|wal)/|\b(frame_ring|FrameRing|EntryRecord|TailCache\w*|\w*tail_cache\w*)\b"
                           r"|(\.|->)(wal|ring|tail|backlog)\(\)|\bpartition(\.|->)log\(\)"),
                "the store, the WAL or the frame ring: use replica::PartitionReader"),
+    "app": (re.compile(r"\bRaftGroup::open|<shard::(Shard|Mesh)>\("), "the constructors of a node's cores and replicas: use shard::Node"),
 }
 BANNED_TEXT = [
     (re.compile(r"\b(TODO|FIXME|XXX|HACK)\b"), "an unfinished note: finish it, or open an issue"),

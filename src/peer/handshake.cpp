@@ -109,7 +109,8 @@ std::string_view fix(Rejection rejection) {
       return "add the node with esctl node add; to bootstrap a new cluster, set the same cluster.nodes on "
              "every node";
     case Rejection::wrong_node: return "correct the peer addresses and ids in cluster.nodes";
-    case Rejection::wrong_group: return "restart that node, so that it opens all Raft groups of the cluster";
+    case Rejection::wrong_group:
+      return "if this persists, run esctl cluster raft-groups to see which nodes lack added Raft groups";
     case Rejection::direction:
       return "give every node a unique node.id, and use the same ids in cluster.nodes on all nodes";
     case Rejection::busy: return "no action is needed; the node retries";

@@ -58,6 +58,11 @@ Status Recovery::start_empty(std::unique_ptr<wal::Log> wal) {
   context.recovering = true;
   parts_.log.open(std::move(wal));
   if (Status status = open_membership({}); !status) return status;
+  if (parts_.membership != nullptr) {
+    context.logger.info("group_incarnation", {{"group", context.options.id},
+                                              {"incarnation", parts_.membership->incarnation()},
+                                              {"why", "the Raft group was added"}});
+  }
   start_core({});
   context.recovering = false;
   activate(context.now);

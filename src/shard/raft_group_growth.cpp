@@ -1,12 +1,16 @@
 #include "raft_group_growth.h"
 
+#include <algorithm>
+
 #include "esc/broker/lifecycle.h"
+#include "esc/io/disk_report.h"
 #include "esc/replica/new_replica.h"
 
 namespace esc::shard {
 namespace {
 
 constexpr Nanos kCreateRetryInterval = 5 * kSecond;
+constexpr std::uint64_t kFreeBytesReserve = 256 * kMiB;
 constexpr std::uint64_t kIncarnationStream = 0x67726f77;
 
 }  // namespace
@@ -35,6 +39,7 @@ bool RaftGroupGrowth::check_catalog() {
   if (count.groups - count.later == shard_.options().broker.first_groups() &&
       catalog.groups_used() <= RaftGroupId(opened_))
     return true;
+  if (step_ == Step::open) return false;  // a new replica already runs, and the other cores reply soon
   node_.control().restart_with(
       count, "the cluster has " + std::to_string(count.groups) + " Raft groups, but this node has opened " +
                  std::to_string(opened_) + "; the node restarts to open all of them");
@@ -42,7 +47,7 @@ bool RaftGroupGrowth::check_catalog() {
 }
 
 std::uint32_t RaftGroupGrowth::do_work(Nanos now) {
-  if (busy()) return 0;
+  if (busy() || (stopping() && step_ != Step::open)) return 0;
   switch (step_) {
     case Step::idle: return begin(now) ? 1 : 0;
     case Step::create:
@@ -69,18 +74,34 @@ bool RaftGroupGrowth::begin(Nanos now) {
   placement_.extend(target_.groups, shard_.leader_share());
   wals_.resize(target_.groups);
   step_ = Step::create;
+  created_ = check_space();
+  if (!created_) return true;
   pending_ = 1;
   shard_.run_on_side_thread(node_.control().file_thread, *this);
   return true;
 }
 
-// The number is saved only after the large files exist, so that a full disk cannot prevent the next start.
+// The new WALs must not take the last space from the Raft groups that serve clients.
+Status RaftGroupGrowth::check_space() const {
+  const io::DiskSpaces disks = io::report_disk(shard_.broker().context().env().disk).space;
+  const io::DiskSpace& disk = disks.log.total_bytes > 0 ? disks.log : disks.data;
+  const wal::Options& wal = shard_.options().group.wal;
+  const std::uint64_t each =
+      2 * std::min(wal.initial_segment_bytes, wal.segment_bytes) + wal.spares_min * wal.segment_bytes;
+  const std::uint64_t needed = (target_.groups - opened_) * each + kFreeBytesReserve;
+  if (disk.total_bytes == 0 || disk.free_bytes >= needed) return {};
+  return fail(Errc::no_space, "the added Raft groups need " + std::to_string(needed / kMiB) +
+                                  " MiB of free space in " + shard_.options().wal_directory);
+}
+
+// The number is saved only after the large files exist, because the next start could not do without them.
 Status RaftGroupGrowth::create_files() {
   const auto manager = [this](RaftGroupId id) -> const RaftGroupManager& {
     return node_.shards()[placement_.core_of(id).value()]->group_manager();
   };
   for (RaftGroupId id(opened_); id.value() < target_.groups; ++id) {
     if (wals_[id.value()] != nullptr) continue;
+    if (stopping()) return fail(Errc::busy, "the node is shutting down");
     auto wal = manager(id).create_files(id);
     if (!wal) return std::unexpected(wal.error());
     wals_[id.value()] = std::move(*wal);

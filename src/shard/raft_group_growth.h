@@ -19,8 +19,8 @@ class RaftGroupGrowth : private broker::SideCall {
  public:
   RaftGroupGrowth(Node& node, obs::LogSource log);
 
-  // Requests a restart and returns false if the committed catalog does not fit the open Raft groups. That
-  // catalog must not reach the cores, so call this function before each Broker::do_work().
+  // Returns false, and usually requests a restart, if the committed catalog does not fit the open Raft
+  // groups. That catalog must not reach the cores, so call this function before each Broker::do_work().
   [[nodiscard]] bool check_catalog();
   std::uint32_t do_work(Nanos now);
   // Returns true while another thread works on a step.
@@ -35,6 +35,8 @@ class RaftGroupGrowth : private broker::SideCall {
   };
 
   [[nodiscard]] bool begin(Nanos now);
+  [[nodiscard]] bool stopping() const { return node_.control().stop.load(std::memory_order_relaxed); }
+  [[nodiscard]] Status check_space() const;
   [[nodiscard]] Status create_files();
   void on_files_failed(Nanos now);
   void send_to_cores(Step step);

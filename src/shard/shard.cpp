@@ -285,9 +285,10 @@ std::uint32_t Shard::turn(Nanos now) {
   work += flush_outbox() + take_side_calls();
   work +=
       mesh_.drain(options_.core, kMeshBudget, [this](CoreId, const Message& message) { handle(message); });
-  if (growth_ != nullptr) {
-    if (!control_.stop.load(std::memory_order_relaxed)) work += growth_->do_work(now);
-    if (!growth_->check_catalog()) return work;
+  if (growth_ != nullptr) work += growth_->do_work(now);
+  if (growth_ != nullptr && !growth_->check_catalog()) {
+    mesh_.flush(options_.core);
+    return work;
   }
   work += advance_phase(now);
   if (phase_ == Phase::stopped) return work;

@@ -70,6 +70,20 @@ TEST(AddedRaftGroups, a_node_with_a_full_disk_serves_restarts_and_opens_them_lat
   EXPECT_EQ(full.boots(), 2U);
 }
 
+TEST(AddedRaftGroups, a_disk_that_fills_up_during_their_bootstrap_stops_no_node) {
+  GrowingCluster cluster;
+  cluster.boot();
+  Host& full = cluster.node(1);
+  cluster.run_until("node 1 opens them", [&] { return full.group(RaftGroupId(2)) != nullptr; });
+  full.files().inject(
+      {.kind = io::DiskOp::Kind::write, .path_part = "group-2/incarnation", .os_error = ENOSPC});
+  cluster.run_for(2 * kSecond);
+  EXPECT_EQ(cluster.leader(RaftGroupId(2)), nullptr);
+  full.heal();
+  cluster.await_growth();
+  EXPECT_EQ(full.boots(), 1U);
+}
+
 TEST(AddedRaftGroups, power_may_fail_at_any_step_of_creating_their_files) {
   for (const auto kind : {io::DiskOp::Kind::write, io::DiskOp::Kind::rename}) {
     for (const char* path :

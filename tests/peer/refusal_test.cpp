@@ -97,7 +97,7 @@ TEST_F(Rejected, no_common_version) {
 TEST_F(Rejected, a_wrong_group) {
   LinkOptions other = World::options(2);
   other.group = RaftGroupId(4);
-  expect_refused(World::options(1), other, "has not opened this Raft group", "restart that node");
+  expect_refused(World::options(1), other, "has not opened this Raft group", "esctl cluster raft-groups");
 }
 
 LinkOptions with_groups(std::uint32_t self, std::uint16_t groups, bool settled) {

@@ -27,7 +27,8 @@ class RaftGroupManager {
 
   // Opens replicas at startup, and blocks while they recover.
   [[nodiscard]] Status recover(std::span<const RaftGroupId> ids);
-  // Opens new replicas without disk I/O. `wals` is indexed by Raft group id and comes from create_files().
+  // Opens new replicas without writes or syncs. `wals` is indexed by Raft group id and comes from
+  // create_files().
   [[nodiscard]] Status open_new(std::span<const RaftGroupId> ids, std::span<std::unique_ptr<wal::Log>> wals);
   // Any thread may call these two functions. create_files() blocks (see replica::create_replica()).
   [[nodiscard]] Result<std::unique_ptr<wal::Log>> create_files(RaftGroupId id) const;

@@ -31,6 +31,11 @@ bool revokes(const BrokerOptions& options, const CatalogRequest& admin_request) 
   return std::holds_alternative<RemoveUser>(admin_request.asked);
 }
 
+bool depends_on_group_count(const CatalogRequest& admin_request) {
+  return std::holds_alternative<CreateTopic>(admin_request.asked) ||
+         std::holds_alternative<RaiseRaftGroupCount>(admin_request.asked);
+}
+
 }  // namespace
 
 void AdminQueue::enqueue(AdminCall& call) {
@@ -42,7 +47,7 @@ void AdminQueue::enqueue(AdminCall& call) {
   calls_.push_back(call);
 }
 
-std::uint32_t AdminQueue::do_work(Nanos now, Index known) {
+std::uint32_t AdminQueue::do_work(Nanos now, Index known, bool sized) {
   const std::uint32_t replied = reply_to_revocations(known);
   if (replied > 0 || calls_.empty() || calls_.front().asking) return replied;
   AdminCall& call = calls_.front();
@@ -51,6 +56,7 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known) {
     if (call.cursor == 0 && !still_allowed(context_, call)) reject_outdated(call);
     if (group.leading() && (call.term == Term(0) || call.term == group.term())) {
       call.term = group.term();
+      if (!sized && std::ranges::any_of(call.admin_requests, depends_on_group_count)) return 0;
       if (upgrade_.initial_level_pending() || !propose(call)) return 0;
     } else {
       if (!settle_last(call, now)) return 0;

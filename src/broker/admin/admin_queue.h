@@ -38,8 +38,8 @@ class AdminQueue {
   // Queues a call. Admin requests that the API handler has already rejected are skipped and keep their error.
   void enqueue(AdminCall& call);
   // Advances the oldest call. `known` is the highest Raft index of the catalog that all cores of this node
-  // have applied.
-  std::uint32_t do_work(Nanos now, Index known);
+  // have applied. `sized` is the result of InitialSizing::advance().
+  std::uint32_t do_work(Nanos now, Index known, bool sized);
   // Replies to a finished call. The reply to a revocation is delayed.
   void reply(AdminCall& call);
   // Stores the report from `node` that it has applied the catalog up to `index`.

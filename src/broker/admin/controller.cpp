@@ -143,7 +143,7 @@ std::uint32_t Controller::do_work(Nanos now) {
   }
   if (live_) work += authorization_.do_work() + node_admin_.do_work(now, master_, finished_);
   notify_leader();
-  if (live_ && sizing_.advance(now)) work += queue_.do_work(now, finished_);
+  if (live_) work += queue_.do_work(now, finished_, sizing_.advance(now));
   return work + relay_work(now);
 }
 

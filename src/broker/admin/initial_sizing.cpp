@@ -1,6 +1,7 @@
 #include "initial_sizing.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "admin_validation.h"
 #include "esc/broker/services.h"
@@ -22,12 +23,13 @@ bool InitialSizing::advance(Nanos now) {
     attempt_.cores[context_.options().node] = own_cores();
   }
   if (attempt_.finished) return true;
-  if (attempt_.proposal > master_.applied()) return false;
-  if (now < attempt_.deadline) return attempt_.finished = grow(now);
+  if (attempt_.proposal <= master_.applied() && grow(now)) return attempt_.finished = true;
+  if (attempt_.proposal > master_.applied() || now < attempt_.deadline) return false;
+  if (std::exchange(attempt_.timed_out, true)) return true;
   context_.log().warn("sizing_timed_out",
                       {{"cause", "a node is down or slow, so the first topics may not use all data cores"},
                        {"fix", "start all nodes, then check the number with esctl cluster raft-groups"}});
-  return attempt_.finished = true;
+  return true;
 }
 
 bool InitialSizing::grow(Nanos now) {
@@ -42,6 +44,7 @@ bool InitialSizing::grow(Nanos now) {
   attempt_.proposal =
       group.append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(command))
           .value_or(Index(0));
+  if (std::exchange(attempt_.timed_out, false)) attempt_.deadline = now + kTimeout;
   return false;
 }
 
@@ -50,12 +53,14 @@ std::optional<std::uint32_t> InitialSizing::wanted_groups(Nanos now) {
   const std::uint32_t first = context_.options().first_groups();
   std::uint32_t fewest = UINT32_MAX;
   for (const auto& [node, cores] : attempt_.cores) fewest = std::min(fewest, cores);
-  std::optional wanted = raft_groups_for(first, fewest, static_cast<std::uint32_t>(nodes.size()));
+  const auto staying =
+      std::ranges::count_if(nodes, [](const NodeView& node) { return !node.record.leaving; });
+  std::optional wanted = raft_groups_for(first, fewest, static_cast<std::uint32_t>(staying));
   if (wanted == first) return wanted;
   const bool due = now >= attempt_.next_request;
   if (due) attempt_.next_request = now + kCoresRequestInterval;
   for (const NodeView& node : nodes) {
-    if (attempt_.cores.contains(node.record.node)) continue;
+    if (node.record.leaving || attempt_.cores.contains(node.record.node)) continue;
     wanted.reset();
     if (due)
       static_cast<void>(

@@ -1,7 +1,7 @@
 // Gives a new cluster enough Raft groups for its data cores (docs/decisions/0011-raft-group-count.md).
 //
 // The leader of Raft group 0 asks all nodes for their number of data cores and raises the number of Raft
-// groups. It delays catalog changes until the new Raft groups have leaders, so that the first topic uses all
+// groups. It delays topic creation until the new Raft groups have leaders, so that the first topic uses all
 // of them. A cluster is new until its first topic is created.
 //
 // Threading: the core of Raft group 0.
@@ -16,12 +16,12 @@ namespace esc::broker {
 
 class InitialSizing {
  public:
-  // How long each leader delays catalog changes at most. Clients usually time out after 30 seconds.
+  // How long each leader delays topic creation. Clients usually time out after 30 seconds.
   static constexpr Nanos kTimeout = 15 * kSecond;
 
   InitialSizing(CoreContext& context, const replica::Catalog& master) : context_(context), master_(master) {}
 
-  // Returns true if other catalog changes may be proposed.
+  // Returns true if topics may be created and administrators may change the number.
   [[nodiscard]] bool advance(Nanos now);
   // Handles kServiceCoresRequest and kServiceCores.
   void on_service(NodeId from, peer::Service service);
@@ -41,6 +41,7 @@ class InitialSizing {
     Nanos next_request = 0;
     std::map<NodeId, std::uint32_t> cores{};
     Index proposal{};
+    bool timed_out = false;
     bool finished = false;
   };
 

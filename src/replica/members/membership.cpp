@@ -364,7 +364,8 @@ void Membership::save(const raft::Configuration& pledged, bool bootstrapped) {
 }
 
 void Membership::on_saved(Errc code) {
-  if (group_.context.failed) return;
+  // No peer has heard of the new state. The other Raft groups keep serving, and do_work() retries.
+  if (group_.context.failed || code == Errc::no_space) return;
   if (code != Errc::ok) {
     group_.context.fail("writing " + group_.context.options.data_directory + "/" +
                         std::string(kIncarnationFile) + " failed (" + std::string(to_string(code)) +
@@ -466,6 +467,7 @@ std::uint32_t Membership::do_work(Nanos now) {
   if (!group_.log.core().is_leader() && now - heard_at_ > kSilence && now >= report_again_at_) {
     report_again_at_ = now + kSilence;
     notify_all();
+    advance();
   }
   // For the same reason, the leader sends its status to nonmembers, which receive no heartbeats.
   if (group_.log.core().is_leader() && now >= report_again_at_) {

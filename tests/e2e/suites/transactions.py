@@ -17,7 +17,7 @@ from suites import compaction, disk_faults, rights
 from suites.cluster import SMALL_WAL
 from suites.dedup import WINDOW, events
 from suites.logins import LoginCluster
-from suites.more_groups import all_serve, restart
+from suites.more_groups import all_serve
 from suites.nodes import esctl
 
 ALL = range(3)

@@ -525,7 +525,7 @@ def a_debug_bundle_has_the_status_and_settings_of_earlier_releases(context: Cont
 
 @test(timeout=300)
 def added_raft_groups_start_when_the_node_of_the_last_release_has_restarted(context: Context) -> None:
-    old = released(context, "0.3.0")
+    old = released("0.3.0")
     cluster = start_with(context, old)
     for node in cluster.nodes[:2]:
         node.binary = context.escd

@@ -200,7 +200,7 @@ struct NodeStatusResponse {
     }
   };
 
-  // A data core. Core i owns the Raft groups whose id modulo the number of cores is i.
+  // A data core.
   struct Core {
     std::int32_t cpu = -1;        // -1 if the thread is not pinned
     std::int32_t numa_node = -1;  // -1 if the thread is not pinned
@@ -276,7 +276,7 @@ struct NodeStatusResponse {
   // number of addresses that give remote clients access without authentication
   std::int32_t open_addresses = 0;
   // The number of Raft groups in the cluster. After an increase, it exceeds groups.size() until the node
-  // restarts and opens the new Raft groups.
+  // has opened the new Raft groups.
   std::int32_t cluster_groups = -1;
   std::int64_t wall_ms = 0;  // this node's clock; 0 if not reported (release 0.2.0)
   Array<Disk> disks{};       // the data file system comes first; empty if unknown or not reported
