@@ -8,6 +8,7 @@ from typing import Any
 
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import STEADY, TUNING, Cluster, Load, Node
+from harness.disk import SmallDisk
 from harness.records import crc32c
 from harness.server import run_to_end
 from harness.web import Web, web_port
@@ -187,6 +188,20 @@ def the_cluster_is_healthy_while_added_raft_groups_wait_for_a_node(context: Cont
         eventually(lambda web=web: web.get("/api/state")["level"] == "ok", what="the console reports no problem")
     obstacle.unlink()
     all_serve(context, cluster, 5)
+
+
+@test()
+def added_raft_groups_do_not_take_the_last_disk_space(context: Context) -> None:
+    disk = SmallDisk(context, 600)
+    server = context.server(data_dir=disk.path / "data")
+    server.start("--groups", "1")
+    disk.fill(leave_mb=200)
+    with server.connect() as client:
+        check_equal(client.call("RaiseGroups", 0, {"groups": 2})["error_code"], 0, "the error code")
+    check(server.wait_log("raft_groups_not_opened .*MiB of free space"), "the log names the missing space")
+    check(not Path(server.data_dir, "group-1").exists(), "the node has written nothing")
+    disk.release()
+    check(server.wait_log("raft_groups_opened groups=2", 30), "the node retries")
 
 
 def pledge(node: Node, group: int, founders: list[int]) -> None:
