@@ -109,6 +109,7 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   Transport& transport() override { return transport_; }
 
   // Clock
+  void note_work() override { had_work_ = true; }
   Nanos now() const override { return now_; }
   Nanos exact() const override { return read_clock(CLOCK_MONOTONIC); }
   WallMs wall_ms() const override { return read_clock(CLOCK_REALTIME) / kMillisecond; }

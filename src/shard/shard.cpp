@@ -473,7 +473,10 @@ Nanos Shard::next_deadline(Nanos now) const {
 // Polls the loop, without waiting if there was work. Otherwise, the idle strategy chooses between spinning
 // and sleeping. With NAPI busy polling, the core spins inside the kernel's wait.
 void Shard::wait(std::uint32_t work, Nanos now) {
-  if (work > 0) last_work_ = now;
+  if (work > 0) {
+    last_work_ = now;
+    loop_.note_work();
+  }
   const bool spin = options_.idle == Idle::spin ||
                     (options_.idle == Idle::adaptive && now - last_work_ < options_.idle_spin);
   if (work > 0 || (spin && !loop_.polls_card()) || !outbox_.empty()) {

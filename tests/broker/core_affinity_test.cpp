@@ -60,6 +60,14 @@ TEST(CoreLoad, a_core_that_computes_is_busy_despite_little_io) {
   EXPECT_NEAR(load.of_connection(estimate_load(2'500, 0, kSecond)), 0.2, 0.001);
 }
 
+TEST(CoreLoad, a_departed_connection_is_subtracted_once) {
+  CoreLoad load(0);
+  load.sample({.busy = 900 * kMillisecond}, kSecond);
+  load.add(-0.3);
+  load.sample({.busy = 1500 * kMillisecond}, 2 * kSecond);
+  EXPECT_NEAR(load.value(), 0.6, 0.001);
+}
+
 TEST(CoreLoad, a_moved_connection_counts_until_a_whole_sample_includes_it) {
   CoreLoad load(0);
   load.add(0.3);

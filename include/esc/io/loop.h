@@ -34,6 +34,9 @@ class Loop : public Disk, public Net, public Clock {
   // Submits the prepared operations to the kernel immediately, without running callbacks.
   virtual void flush() = 0;
 
+  // Counts the time since the last poll as busy, although that poll may have delivered no event.
+  virtual void note_work() {}
+
   // Returns true if a wait would busy-poll a network card instead of sleeping.
   [[nodiscard]] virtual bool polls_card() const { return false; }
 

@@ -67,11 +67,15 @@ void ConnectionMover::finish_offer() {
   if (connection_ == nullptr || !call_.accepted) return;
   phase_ = Phase::draining;
   drain_deadline_ = context_.env().clock.now() + kDrainForMoveMax;
-  connection_->affinity().back_off();
+  // An overloaded core must try again soon if the connection does not drain in time.
+  if (!load_.is_overloaded()) connection_->affinity().back_off();
 }
 
 void ConnectionMover::drain(Nanos now) {
-  if (now >= drain_deadline_ || context_.shutting_down()) {
+  // The target may hand the connection back, so new clients must not be about to take its slot.
+  const std::uint64_t slots = context_.options().connections_max;
+  const bool crowded = context_.env().net.usage().connections > slots - slots / 4;
+  if (now >= drain_deadline_ || crowded || context_.shutting_down()) {
     phase_ = Phase::idle;
     return connection_->cancel_move();
   }

@@ -39,7 +39,7 @@ class CoreLoad {
   // Adds the load of a moving connection until a whole sample includes it. It is negative on the source core.
   void add(double load) {
     value_ += load;
-    moved_ += load;
+    moved_ += std::max(load, 0.0);  // the next sample already lacks part of a departed load
   }
   [[nodiscard]] double value() const { return value_; }
   // Returns the load of one of this core's connections, which is at least its share of the busy time.
@@ -99,7 +99,7 @@ class CoreAffinity {
     started_at_ = now;
     return summary;
   }
-  // Lengthens the windows, so that a client that alternates between cores stops moving.
+  // Lengthens the windows, so that a client that alternates between cores rarely moves.
   void back_off() { scale_ = std::min(scale_ * 4, kScaleMax); }
 
  private:
