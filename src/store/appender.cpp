@@ -253,8 +253,9 @@ void Appender::open_new(Offset base) {
     drop_prepared(prepared_used_);
   if (prepared_used_ == prepared_.size()) {
     const bool first = log_.row.segments.empty() && prepared_.empty();
-    prepared_.push_back(
-        log_.files.new_segment({base, log_.row.generation}, first ? kIndexEntriesFresh : kIndexEntriesMax));
+    // A segment probably becomes as large as the previous one.
+    const std::uint32_t entries = first ? kIndexEntriesFresh : log_.files.index_entries_max(extent_.bytes);
+    prepared_.push_back(log_.files.new_segment({base, log_.row.generation}, entries));
     prepared_.back()->file.create = true;
   }
   segment_ = prepared_[prepared_used_++].get();

@@ -1,10 +1,12 @@
 #include "log_files.h"
 
 #include <cerrno>
+#include <utility>
 
 namespace esc::store {
 
 std::unique_ptr<Segment> LogFiles::new_segment(SegmentName name, std::uint32_t index_entries) {
+  if (!std::exchange(indexed, true)) ++resources.indexed_logs();
   auto segment = std::make_unique<Segment>(resources.files(), resources.next_segment_number(), directory,
                                            name, options.index_interval_bytes);
   segment->index.reserve(index_entries);

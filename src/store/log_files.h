@@ -15,6 +15,11 @@ struct LogFiles {
   LogFiles(io::Disk& log_disk, const std::string& log_directory, const Options& log_options,
            CoreResources& core_resources)
       : disk(log_disk), directory(log_directory), options(log_options), resources(core_resources) {}
+  LogFiles(const LogFiles&) = delete;
+  LogFiles& operator=(const LogFiles&) = delete;
+  ~LogFiles() {
+    if (indexed) --resources.indexed_logs();
+  }
 
   io::Disk& disk;
   const std::string directory;
@@ -24,10 +29,14 @@ struct LogFiles {
   bool directory_dirty = false;      // files were created since it was synced
   bool parent_dirty = false;         // the directory was created
   bool failed = false;               // a write or sync failed: nothing is written any more
+  bool indexed = false;              // counted in CoreResources::indexed_logs()
   std::uint32_t generation_max = 0;  // highest generation of any file, including dropped ones
   std::string last_error;
 
   [[nodiscard]] std::unique_ptr<Segment> new_segment(SegmentName name, std::uint32_t index_entries);
+  [[nodiscard]] std::uint32_t index_entries_max(std::uint64_t segment_bytes) const {
+    return index_entries_allowed(resources.indexed_logs(), segment_bytes);
+  }
   void describe(const Segment& segment, std::uint64_t position, const std::string& what);
   // Records a failed open in `last_error` and returns the error code for the operation.
   [[nodiscard]] Errc open_error(const Segment& segment, Errc error, int os_error, bool for_append);

@@ -146,8 +146,8 @@ Status Recovery::open_segment(std::size_t at, std::uint64_t file_bytes) {
   segment->write_back_bytes = segment->bytes;
   if (segment->sealed) {
     segment->index.seal();
-  } else if (segment->index.entries().size() * 2 > segment->index.capacity()) {
-    segment->index.reserve(kIndexEntriesMax);
+  } else {
+    segment->index.fit(log_.files.index_entries_max(segment->bytes));
   }
   log_.row.bytes += segment->bytes;
   log_.row.segments.push_back(std::move(segment));

@@ -76,7 +76,7 @@ void Remover::finish(SyncOp& op) {
 }
 
 void Remover::next() {
-  if (removing_ != nullptr) return;
+  if (busy()) return;
   const auto found = std::find_if(dropped_.begin(), dropped_.end(), [](const auto& segment) {
     return segment->released && segment->users == 0;
   });
@@ -86,9 +86,10 @@ void Remover::next() {
     op.done(op, Errc::ok);  // may delete this object
     return;
   }
-  removing_ = found->get();
-  waiter_.context = this;
-  waiter_.ready = [](detail::FileWaiter& waiter, Errc, int) {
+  removal_ = std::make_unique<Removal>();
+  removal_->segment = found->get();
+  removal_->waiter.context = this;
+  removal_->waiter.ready = [](detail::FileWaiter& waiter, Errc, int) {
     static_cast<Remover*>(waiter.context)->close();
   };
   close();
@@ -97,64 +98,66 @@ void Remover::next() {
 // Closes both descriptors. Runs again each time a close completes.
 void Remover::close() {
   FileCache& cache = files_.resources.files();
-  if (!cache.close(removing_->file, waiter_) || !cache.close(removing_->direct_file, waiter_)) return;
+  if (!cache.close(removal_->segment->file, removal_->waiter) ||
+      !cache.close(removal_->segment->direct_file, removal_->waiter))
+    return;
   open_to_punch();
 }
 
 // Frees a large file's space in steps. If hole punching fails, the unlink frees the rest at once.
 void Remover::open_to_punch() {
-  if (removing_->bytes <= files_.options.punch_bytes) return remove_log_file();
-  path_ = removing_->path(".log");
-  op_ = io::DiskOp{};
-  op_.path = path_.c_str();
-  op_.flags = {.write = true};
-  punched_bytes_ = 0;
+  if (removal_->segment->bytes <= files_.options.punch_bytes) return remove_log_file();
+  removal_->path = removal_->segment->path(".log");
+  removal_->op = io::DiskOp{};
+  removal_->op.path = removal_->path.c_str();
+  removal_->op.flags = {.write = true};
   submit<&Remover::opened_to_punch>(io::DiskOp::Kind::open);
 }
 
 void Remover::opened_to_punch() {
-  if (op_.error != Errc::ok) return remove_log_file();
+  if (removal_->op.error != Errc::ok) return remove_log_file();
   punch();
 }
 
 void Remover::punch() {
-  punched_bytes_ += op_.length;
-  const bool rejected = op_.error != Errc::ok;
-  if (rejected || punched_bytes_ >= removing_->bytes)
+  removal_->punched_bytes += removal_->op.length;
+  const bool rejected = removal_->op.error != Errc::ok;
+  if (rejected || removal_->punched_bytes >= removal_->segment->bytes)
     return submit<&Remover::remove_log_file>(io::DiskOp::Kind::close);
-  op_.offset = punched_bytes_;
-  op_.length = files_.options.punch_bytes;
+  removal_->op.offset = removal_->punched_bytes;
+  removal_->op.length = files_.options.punch_bytes;
   submit<&Remover::punch>(io::DiskOp::Kind::punch);
 }
 
 void Remover::remove_log_file() {
-  path_ = removing_->path(".log");
-  op_ = io::DiskOp{};
-  op_.path = path_.c_str();
+  removal_->path = removal_->segment->path(".log");
+  removal_->op = io::DiskOp{};
+  removal_->op.path = removal_->path.c_str();
   submit<&Remover::remove_index_file>(io::DiskOp::Kind::remove);
 }
 
 void Remover::remove_index_file() {
-  if (op_.error != Errc::ok && op_.error != Errc::not_found) {
+  if (removal_->op.error != Errc::ok && removal_->op.error != Errc::not_found) {
     // Costs space only; the next start tries again.
-    files_.last_error = path_ + " cannot be removed (errno " + std::to_string(op_.os_error) + ")";
+    files_.last_error =
+        removal_->path + " cannot be removed (errno " + std::to_string(removal_->op.os_error) + ")";
   }
-  path_ = removing_->path(".index");
-  op_ = io::DiskOp{};
-  op_.path = path_.c_str();
+  removal_->path = removal_->segment->path(".index");
+  removal_->op = io::DiskOp{};
+  removal_->op.path = removal_->path.c_str();
   submit<&Remover::removed>(io::DiskOp::Kind::remove);
 }
 
 void Remover::removed() {
-  std::erase_if(dropped_, [this](const auto& segment) { return segment.get() == removing_; });
-  removing_ = nullptr;
+  std::erase_if(dropped_, [this](const auto& segment) { return segment.get() == removal_->segment; });
+  removal_.reset();
   next();
 }
 
 template <auto Next>
 void Remover::submit(io::DiskOp::Kind kind) {
-  op_.kind = kind;
-  files_.submit<Next>(op_, *this);
+  removal_->op.kind = kind;
+  files_.submit<Next>(removal_->op, *this);
 }
 
 }  // namespace esc::store

@@ -44,12 +44,21 @@ class Remover {
   // Deletes all dropped and registered files, then calls `op.done`.
   void finish(SyncOp& op);
 
-  [[nodiscard]] bool busy() const { return removing_ != nullptr; }
+  [[nodiscard]] bool busy() const { return removal_ != nullptr; }
   [[nodiscard]] bool finishing() const { return finish_ != nullptr; }
   [[nodiscard]] bool awaits_checkpoint() const;
   [[nodiscard]] const std::vector<std::unique_ptr<Segment>>& dropped() const { return dropped_; }
 
  private:
+  // The state of a deletion in progress. It is allocated on demand, because most partitions have none.
+  struct Removal {
+    Segment* segment = nullptr;
+    io::DiskOp op{};
+    detail::FileWaiter waiter{};
+    std::string path;
+    std::uint64_t punched_bytes = 0;
+  };
+
   void next();
   void close();
   void open_to_punch();
@@ -65,11 +74,7 @@ class Remover {
   std::vector<std::unique_ptr<Segment>> dropped_;
   std::vector<SegmentName> orphans_;
   std::vector<SegmentName> expected_;
-  Segment* removing_ = nullptr;
-  io::DiskOp op_{};
-  detail::FileWaiter waiter_{};
-  std::string path_;
-  std::uint64_t punched_bytes_ = 0;
+  std::unique_ptr<Removal> removal_;
   SyncOp* finish_ = nullptr;
 };
 

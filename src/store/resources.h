@@ -74,6 +74,8 @@ class CoreResources final : public Resources {
   [[nodiscard]] bool begin_compaction() { return !std::exchange(compacting_, true); }
   void end_compaction() { compacting_ = false; }
   [[nodiscard]] std::uint64_t next_segment_number() { return ++segment_number_; }
+  // Returns the number of partition logs that have had a segment. LogFiles maintains it.
+  [[nodiscard]] std::uint32_t& indexed_logs() { return indexed_logs_; }
   [[nodiscard]] FileCache& files() { return cache_; }
   [[nodiscard]] DirectBlocks& direct_blocks() { return direct_blocks_; }
   // Returns true if the file system has rejected O_DIRECT.
@@ -103,6 +105,7 @@ class CoreResources final : public Resources {
   std::uint64_t read_bytes_ = 0;  // in flight
   Waiting<ReadOp> reads_;
   std::uint64_t segment_number_ = 0;
+  std::uint32_t indexed_logs_ = 0;
   bool compacting_ = false;
   bool direct_rejected_ = false;
 };

@@ -1,6 +1,7 @@
 #include "segment_index.h"
 
 #include <algorithm>
+#include <bit>
 #include <limits>
 
 #include "esc/base/assert.h"
@@ -12,6 +13,10 @@ namespace {
 constexpr std::uint64_t kIndexMagic = 0x58444e4943534531ULL;  // "1ESCINDX" as little-endian bytes
 constexpr std::uint32_t kIndexVersion = 1;
 constexpr std::size_t kCrcAt = 64;
+// The active segments of one core share this number of entries equally.
+constexpr std::uint64_t kEntriesPerCore = 4 * kMiB / sizeof(IndexEntry);
+// A segment may exceed its share to have one entry for this many bytes, which limits the scan of a lookup.
+constexpr std::uint64_t kBytesPerEntry = 2 * kMiB;
 
 // Everything but the checksum's own 8 bytes.
 std::uint32_t index_crc(ByteView file) {
@@ -19,6 +24,13 @@ std::uint32_t index_crc(ByteView file) {
 }
 
 }  // namespace
+
+// The result is a power of two, so that indexes are rarely reallocated.
+std::uint32_t index_entries_allowed(std::uint32_t partitions, std::uint64_t segment_bytes) {
+  const std::uint64_t entries = std::max(std::bit_floor(kEntriesPerCore / std::max(partitions, 1U)),
+                                         std::bit_ceil(segment_bytes / kBytesPerEntry));
+  return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(entries, kIndexEntriesFresh, kIndexEntriesMax));
+}
 
 SegmentIndex::SegmentIndex(std::uint32_t interval_bytes) : interval_bytes_(interval_bytes) {
   ESC_ASSERT(interval_bytes > 0);
@@ -47,6 +59,16 @@ void SegmentIndex::thin() {
   for (std::size_t i = 1; i < entries_.size(); i += 2) entries_[kept++] = entries_[i];
   entries_.resize(kept);
   if (interval_bytes_ <= std::numeric_limits<std::uint32_t>::max() / 2) interval_bytes_ *= 2;
+}
+
+void SegmentIndex::fit(std::uint32_t entries_max) {
+  if (capacity() > entries_max) {
+    while (entries_.size() > entries_max) thin();
+    entries_.shrink_to_fit();
+    reserve(entries_max);
+  } else if (entries_.size() * 2 > capacity()) {
+    reserve(entries_max);
+  }
 }
 
 void SegmentIndex::seal() {

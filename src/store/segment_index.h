@@ -21,6 +21,10 @@ inline constexpr std::uint32_t kIndexEntriesMax = 256;        // limit for the a
 inline constexpr std::uint32_t kIndexEntriesSealedMax = 128;  // limit for a sealed segment
 inline constexpr std::uint32_t kIndexEntriesFresh = 32;  // initial capacity for a partition's first segment
 
+// Returns the most entries that the index of an active segment of `segment_bytes` may have, if `partitions`
+// partitions of its core have segments.
+[[nodiscard]] std::uint32_t index_entries_allowed(std::uint32_t partitions, std::uint64_t segment_bytes);
+
 struct IndexEntry {
   std::uint32_t offset_delta = 0;   // the batch's base offset minus the segment's
   std::uint32_t position = 0;       // the batch's byte position in the file
@@ -36,6 +40,8 @@ class SegmentIndex {
   void reserve(std::uint32_t entries);
   // Adds an entry for an appended batch if it is at least one interval past the last entry. Never allocates.
   void note(const IndexEntry& batch);
+  // Grows a half-full index to `entries_max`, or shrinks a larger one to it. Not for the hot path.
+  void fit(std::uint32_t entries_max);
   // Shrinks the index when its segment is sealed. Not for the hot path.
   void seal();
 

@@ -122,10 +122,11 @@ void SegmentedLog::start_over(Offset offset) {
   ESC_ASSERT(idle() && !old_row_);
   appender_.drop_prepared();
   // Use a new generation, so that new files cannot overwrite those that the checkpoint references.
-  old_row_ = std::exchange(parts_.row, {.log_start = offset,
-                                        .next = offset,
-                                        .generation = ++parts_.files.generation_max,
-                                        .compacted_until = offset});
+  old_row_ = std::make_unique<SegmentList>(std::move(parts_.row));
+  parts_.row = {.log_start = offset,
+                .next = offset,
+                .generation = ++parts_.files.generation_max,
+                .compacted_until = offset};
 }
 
 void SegmentedLog::keep_new() {

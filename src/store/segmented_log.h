@@ -3,7 +3,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -74,8 +73,8 @@ class SegmentedLog final : public PartitionLog {
   TimeFinder time_finder_;
   Syncer syncer_;
   std::unique_ptr<Compaction> compaction_;
-  std::optional<SegmentList> old_row_;  // saved by start_over() until keep_new() or return_to_old()
-  SyncOp* destroy_ = nullptr;           // waits for the operations in flight
+  std::unique_ptr<SegmentList> old_row_;  // saved by start_over() until keep_new() or return_to_old()
+  SyncOp* destroy_ = nullptr;             // waits for the operations in flight
   std::vector<std::string> notes_;
 };
 

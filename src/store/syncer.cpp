@@ -29,11 +29,9 @@ void Syncer::sync(SyncOp& op) {
     segment->dirty = false;
   }
   log_.remover.begin_checkpoint();
-  // Enlarge the small initial index once it is half full. Doing it here keeps allocation out of append().
-  if (Segment* active = log_.row.active(); active != nullptr) {
-    SegmentIndex& index = active->index;
-    if (index.entries().size() * 2 > index.capacity()) index.reserve(kIndexEntriesMax);
-  }
+  // Resizing the index here keeps allocation out of append().
+  if (Segment* active = log_.row.active(); active != nullptr)
+    active->index.fit(log_.files.index_entries_max(active->bytes));
   next();
 }
 
@@ -129,6 +127,7 @@ void Syncer::save_indexes() {
     return;
   }
   index_image_ = std::vector<std::byte>();
+  std::string().swap(path_);
   finish(Errc::ok);
 }
 

@@ -106,5 +106,53 @@ TEST_F(LimitsTest, ten_thousand_idle_partitions_cost_less_than_two_kibibytes_eac
   EXPECT_EQ(disk_.operations, before);
 }
 
+// Completes every operation and stores nothing.
+struct DiscardingDisk final : io::Disk {
+  void submit(io::DiskOp& op) override { pending.push_back(&op); }
+  void register_memory(ByteSpan) override {}
+  void run() {
+    while (!pending.empty()) {
+      io::DiskOp& op = *pending.back();
+      pending.pop_back();
+      op.done(op);
+    }
+  }
+  std::vector<io::DiskOp*> pending;
+};
+
+TEST_F(LimitsTest, the_indexes_of_ten_thousand_partitions_do_not_grow_with_their_records) {
+  DiscardingDisk disk;
+  const auto resources = Resources::create(disk, nullptr);
+  options_.resources = resources.get();
+  options_.index_interval_bytes = 1;
+  std::vector<std::unique_ptr<PartitionLog>> logs(10'000);
+  for (auto& log : logs) log = PartitionLog::create(disk, directory_, options_);
+  // Appends to and syncs every partition, and returns the bytes allocated for each.
+  const auto write_all = [&](int count) {
+    std::vector<TestBatch> batches;
+    std::vector<BatchRef> refs;
+    batches.reserve(static_cast<std::size_t>(count));
+    refs.reserve(batches.capacity());
+    for (int i = 0; i < count; ++i)
+      refs.push_back(batches.emplace_back(make_batch(logs[0]->next_offset() + i, 1, 1000, 10)).ref());
+    AppendOp append_op;
+    append_op.batches = refs;
+    append_op.done = [](AppendOp&, Errc error) { ASSERT_EQ(error, Errc::ok); };
+    SyncOp sync_op{.done = [](SyncOp&, Errc error) { ASSERT_EQ(error, Errc::ok); }};
+    const std::uint64_t before = g_allocated_bytes;
+    for (auto& log : logs) {
+      log->append(append_op);
+      disk.run();
+      log->sync(sync_op);
+      disk.run();
+    }
+    return (g_allocated_bytes - before) / logs.size();
+  };
+  EXPECT_LE(write_all(1), 1280u);
+  EXPECT_EQ(write_all(20), 0u);
+  logs.resize(100);
+  EXPECT_EQ(write_all(1), 4 * kKiB);  // the remaining partitions get full indexes
+}
+
 }  // namespace
 }  // namespace esc::store::testing

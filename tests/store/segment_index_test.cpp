@@ -45,6 +45,27 @@ TEST(SegmentIndexTest, a_fresh_partition_costs_less_than_a_kibibyte) {
   EXPECT_LE(index.capacity() * sizeof(IndexEntry), 1024u);
 }
 
+TEST(SegmentIndexTest, the_allowed_entries_fall_with_the_partitions_and_rise_with_the_segment) {
+  EXPECT_EQ(index_entries_allowed(1000, kMiB), kIndexEntriesMax);
+  EXPECT_EQ(index_entries_allowed(3000, kMiB), 64u);
+  EXPECT_EQ(index_entries_allowed(10'000, 64 * kMiB), kIndexEntriesFresh);
+  EXPECT_EQ(index_entries_allowed(10'000, 200 * kMiB), 128u);
+  EXPECT_EQ(index_entries_allowed(10'000, 2 * kGiB), kIndexEntriesMax);
+}
+
+TEST(SegmentIndexTest, fitting_grows_a_half_full_index_and_thins_one_above_the_limit) {
+  SegmentIndex index(10);
+  index.reserve(kIndexEntriesFresh);
+  for (std::uint32_t i = 1; i < 200; ++i) {
+    index.note({.offset_delta = i, .position = i * 10});
+    index.fit(kIndexEntriesMax);
+    ASSERT_EQ(index.capacity(), i > kIndexEntriesFresh / 2 ? kIndexEntriesMax : kIndexEntriesFresh);
+  }
+  index.fit(64);
+  EXPECT_EQ(index.capacity(), 64u);
+  EXPECT_EQ(index.floor_offset(199).position, 1960u);
+}
+
 TEST(SegmentIndexTest, sealing_gives_memory_back) {
   SegmentIndex index(10);
   index.reserve(kIndexEntriesMax);
