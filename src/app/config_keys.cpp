@@ -506,7 +506,8 @@ void add_log_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(number(
       ESC_KEY(tuning.segments.direct_bytes_max), KeyKind::size, 16 * kKi, 16 * kMi,
       "Largest write to a partition's segment file that uses O_DIRECT. A large value saves CPU time on a "
-      "fast disk, but lowers throughput on a slow disk. Buffers take up to twice this size per data core."));
+      "fast disk, but lowers throughput on a slow disk. The buffer pool of each data core has about twice "
+      "this size, and at least 2 MiB."));
   keys.push_back(number(ESC_KEY(tuning.compaction.bytes_per_second), KeyKind::size, 64 * kKi, 1 * kTi,
                         "Compaction rate limit per Raft group, which protects client latency. It counts "
                         "bytes read, written and decompressed."));
