@@ -196,6 +196,19 @@ TEST_F(SegmentWriterTest, a_deferred_backlog_that_grows_overtakes_the_others) {
   EXPECT_TRUE(two_.log->append_in_progress());
 }
 
+TEST_F(SegmentWriterTest, deferred_backlogs_that_grow_are_written_oldest_first) {
+  Topic three(3);
+  for (Topic* topic : {&one_, &two_, &three}) produce(*topic);
+  EXPECT_EQ(defer_at(kLongEnough), 0u);
+  for (Topic* topic : {&two_, &one_, &three})
+    for (int i = 0; i < 4; ++i) produce(*topic, 20'000);
+  for (Topic* topic : {&one_, &two_, &three}) {
+    EXPECT_EQ(defer_at(now_), 1u);
+    ASSERT_TRUE(topic->log->append_in_progress());
+    topic->log->end_append(Errc::ok);
+  }
+}
+
 TEST_F(SegmentWriterTest, a_grown_backlog_with_the_oldest_frame_goes_before_deferred_ones_that_are_due) {
   produce(one_);
   produce(two_);

@@ -37,6 +37,14 @@ bool is_deferrable(const SegmentBacklog& backlog) {
          (limits.bytes < 0 || limits.bytes >= kSmallRetentionBytes);
 }
 
+// Inserts `backlog` before the first backlog that begins with a newer batch.
+void insert_by_age(IntrusiveList<SegmentBacklog>& backlogs, SegmentBacklog& backlog) {
+  IntrusiveList<SegmentBacklog> older;
+  while (!backlogs.empty() && backlogs.front().first < backlog.first) older.push_front(backlogs.pop_front());
+  backlogs.push_front(backlog);
+  while (!older.empty()) backlogs.push_front(older.pop_front());
+}
+
 }  // namespace
 
 // One vectored write of batches to a partition's segment file.
@@ -71,7 +79,7 @@ void SegmentWriter::add(SegmentBacklog& backlog, std::uint64_t serial, Nanos now
   if (backlog.deferred && !is_deferrable(backlog)) {
     backlog.deferred = false;
     backlog.unlink();
-    waiting_.push_front(backlog);
+    insert_by_age(waiting_, backlog);
   }
   queue(backlog, now);
 }
