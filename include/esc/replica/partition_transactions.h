@@ -12,10 +12,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <vector>
 
 #include "esc/base/ids.h"
+#include "esc/base/lazy_deque.h"
 #include "esc/dedup/window.h"
 #include "esc/txn/message.h"
 
@@ -51,8 +51,8 @@ struct AbortedTransaction {
 };
 
 struct PartitionTransactions {
-  std::vector<OpenTransaction> open;       // sorted by first offset
-  std::deque<AbortedTransaction> aborted;  // sorted by marker offset
+  std::vector<OpenTransaction> open;      // sorted by first offset
+  LazyDeque<AbortedTransaction> aborted;  // sorted by marker offset
   // The offset after the last transactional batch that this state reflects. The segment files can contain
   // batches beyond this offset if the replica received part of a snapshot and then abandoned the fetch.
   Offset known_until{0};

@@ -111,7 +111,7 @@ void Branches::forget_aborted(Partition& partition, const store::PartitionState&
   if (kept == aborted.begin()) return;
   transactions.forgotten_until = std::prev(kept)->marker.next();
   aborted_ -= static_cast<std::size_t>(kept - aborted.begin());
-  aborted.erase(aborted.begin(), kept);
+  aborted.erase_before(kept);
 }
 
 void Branches::save(std::vector<std::byte>& out) const {
