@@ -77,7 +77,7 @@ void DiskEngine::submit(DiskOp& op) {
   op.progress = 0;
   op.next = nullptr;
   ++stats_.disk_ops;
-  if (in_kernel_ < in_kernel_max_ && waiting_ == 0) return issue(op);
+  if (is_wal_write(op) || (in_kernel_ < in_kernel_max_ && waiting_ == 0)) return issue(op);
   ++stats_.disk_ops_delayed;
   ++waiting_;
   if (last_waiting_ == nullptr) {

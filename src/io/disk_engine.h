@@ -1,5 +1,5 @@
 // Runs DiskOps as io_uring requests and continues short transfers. At most disk_ops_max operations are in the
-// kernel, and the rest wait in an intrusive queue (DiskOp::next).
+// kernel, and the rest wait in an intrusive queue (DiskOp::next). WAL writes never wait there.
 #pragma once
 
 #include <cstdint>

@@ -45,12 +45,12 @@ struct LoopOptions {
   std::uint32_t connections_max = 10'000;
   std::uint32_t receive_buffers = 128;  // power of two, at most 32768
   std::uint32_t receive_buffer_bytes = 64 * 1024;
-  std::uint32_t disk_ops_max = 128;        // limit on submitted operations; the rest are queued
+  std::uint32_t disk_ops_max = 128;        // further operations are queued, except WAL writes
   std::uint32_t timers_expected = 16'384;  // initial capacity of the timer heap
   // The limit on kernel io-wq workers, which run blocking operations. A WAL write needs a worker whenever it
-  // updates the file's timestamp (once per kernel tick). The limit must exceed the number of workers that
-  // buffered writes and syncs keep busy, so that such a WAL write never waits for a free worker.
-  std::uint32_t worker_threads_max = 16;
+  // updates the file's timestamp (once per kernel tick). The limit exceeds disk_ops_max, so that other
+  // operations cannot occupy all workers. The kernel adds a worker only when the existing ones are blocked.
+  std::uint32_t worker_threads_max = disk_ops_max + 16;
   std::vector<std::uint32_t> worker_cpus{};  // CPU affinity of the workers; empty for the default
   std::uint32_t listen_backlog = 1024;
   std::uint32_t tcp_user_timeout_ms = 180'000;  // TCP_USER_TIMEOUT of client connections

@@ -15,7 +15,7 @@ constexpr Nanos kDeletedAfter = kSecond;  // checkpoint soon after a deletion, t
 // only after a checkpoint.
 constexpr std::uint64_t kSpareBytes = 64 * kKiB;
 constexpr std::size_t kReleasesPerIteration = 512;
-// Concurrent syncs leave kernel workers free for WAL writes. The limit does not apply during shutdown.
+// More concurrent syncs would delay WAL writes. The limit does not apply during shutdown.
 constexpr std::size_t kSyncsWhileServing = 8;
 
 const char* doing(FileSaver::Step step) {

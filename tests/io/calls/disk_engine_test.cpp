@@ -293,6 +293,18 @@ TEST_F(DiskEngineCalls, an_interrupted_operation_is_submitted_again) {
   expect_repeated_after_eintr({.kind = Kind::punch, .file = file, .length = 4096}, "FALLOCATE");
 }
 
+TEST_F(DiskEngineCalls, a_wal_write_waits_neither_in_the_queue_nor_for_the_limit_on_workers) {
+  const FileHandle wal = open(other, {.write = true, .create = true, .direct_dsync = true});
+  const LoopOptions options = small_loop();
+  EXPECT_GT(options.worker_threads_max, options.disk_ops_max);
+  std::vector<DiskOp> syncs(options.disk_ops_max + 1,
+                            {.kind = Kind::sync_data, .file = file, .done = [](DiskOp&) {}});
+  for (DiskOp& sync : syncs) loop->submit(sync);
+  EXPECT_EQ(run({.kind = Kind::write, .file = wal, .buffer = blocks.span()}).os_error, 0);
+  EXPECT_EQ(loop->stats().disk_ops_delayed, 1u);  // the last sync
+  EXPECT_TRUE(poll_until([&] { return loop->disk_ops_in_flight() == 0; }));
+}
+
 TEST_F(DiskEngineCalls, an_error_of_one_file_affects_neither_other_files_nor_waiting_operations) {
   const FileHandle healthy = open(other, {.write = true, .create = true});
   LoopOptions options = small_loop();
