@@ -20,6 +20,17 @@ class DeferralWorld : public World {
       EXPECT_EQ(propose_create(PartitionId(id)), Errc::ok);
       if (id % kPerRequest == 0 || id == partitions) await_commit();
     }
+    // Only partitions that have a segment defer their writes.
+    append_to_each(1, std::min(partitions, kWithSegmentsMax));
+    run_for(3 * kSecond);
+    initial_ = group->stats();
+  }
+  // Returns the statistics without the writes and checkpoints of the constructor.
+  [[nodiscard]] RaftGroupStats stats() const {
+    RaftGroupStats since = group->stats();
+    since.segment_writes -= initial_.segment_writes;
+    since.checkpoints -= initial_.checkpoints;
+    return since;
   }
   // Unlike turn_for(), this does not skip ahead to the next timer.
   void run_for(Nanos duration) {
@@ -48,6 +59,9 @@ class DeferralWorld : public World {
 
  private:
   static constexpr std::uint32_t kPerRequest = 50;
+  static constexpr std::uint32_t kWithSegmentsMax = 100;
+
+  RaftGroupStats initial_;
 };
 
 TEST(Deferral, many_active_partitions_need_fewer_writes_and_checkpoints) {
@@ -57,7 +71,7 @@ TEST(Deferral, many_active_partitions_need_fewer_writes_and_checkpoints) {
     const Model& model = world.models[PartitionId(1)];
     EXPECT_EQ(world.group->find(PartitionId(1))->stored_bytes(),
               model.batches.size() * model.batches[0].bytes.size());
-    return world.group->stats();
+    return world.stats();
   };
   const RaftGroupStats usual = run(17);
   const RaftGroupStats deferred = run(16);
@@ -70,10 +84,10 @@ TEST(Deferral, many_active_partitions_need_fewer_writes_and_checkpoints) {
 TEST(Deferral, a_raft_group_that_becomes_idle_frees_its_wal_with_one_checkpoint) {
   DeferralWorld world(16);
   world.produce_for(2);
-  EXPECT_EQ(world.group->stats().segment_writes, 0u);
+  EXPECT_EQ(world.stats().segment_writes, 0u);
   world.run_for(3 * kSecond);
   EXPECT_EQ(world.checkpointed(), world.group->commit_index());
-  EXPECT_EQ(world.group->stats().checkpoints, 1u);
+  EXPECT_EQ(world.stats().checkpoints, 1u);
 }
 
 TEST(Deferral, deleting_a_partition_or_records_is_checkpointed_under_load) {
@@ -95,7 +109,7 @@ TEST(Deferral, a_load_that_moves_on_to_other_partitions_is_checkpointed) {
     world.append_to_each(first, first + 2);
     world.run_for(250 * kMillisecond);
   }
-  EXPECT_GE(world.group->stats().checkpoints, 2u);
+  EXPECT_GE(world.stats().checkpoints, 2u);
 }
 
 TEST(Deferral, producers_wait_neither_for_a_small_ring_nor_for_a_small_wal) {
@@ -119,8 +133,8 @@ TEST(Deferral, a_power_cut_with_ten_thousand_dirty_partitions_loses_nothing) {
     world.append_to_each(first, first + 49);
     world.run_for(10 * kMillisecond);
   }
-  EXPECT_GT(world.group->stats().segment_writes, 1000u);
-  EXPECT_LT(world.group->stats().segment_writes, kDirty - 1000);
+  EXPECT_GT(world.stats().segment_writes, 1000u);
+  EXPECT_LT(world.stats().segment_writes, kDirty - 1000);
   world.close(sim::CrashKind::power);
   world.open_and_lead();
   world.group->keep_whole_log(true);  // the simulated file system is slow to sync so many directories

@@ -39,7 +39,8 @@ class HeldLog final : public store::PartitionLog {
   bool needs_sync() const override { return false; }
   Offset log_start_offset() const override { return Offset(0); }
   Offset compacted_until() const override { return Offset(0); }
-  std::uint64_t bytes() const override { return 0; }
+  std::uint64_t bytes() const override { return bytes_; }
+  void set_bytes(std::uint64_t bytes) { bytes_ = bytes; }
   WallMs max_timestamp() const override { return -1; }
   void snapshot(store::PartitionState&) const override {}
   void set_rolling(Offset, const store::RollRules&) override {}
@@ -65,6 +66,7 @@ class HeldLog final : public store::PartitionLog {
  private:
   store::AppendOp* held_ = nullptr;
   Offset next_{0};
+  std::uint64_t bytes_ = 0;
   std::string error_ = "EIO at 4096";
   store::RollRules rules_;
   std::vector<std::string> notes_;

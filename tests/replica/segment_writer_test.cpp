@@ -19,7 +19,9 @@ struct Topic {
       : log(new HeldLog),
         partition({.id = PartitionId(id), .topic = "t" + std::to_string(id)},
                   std::unique_ptr<store::PartitionLog>(log)),
-        backlog(partition) {}
+        backlog(partition) {
+    log->set_bytes(1000);
+  }
 
   HeldLog* log;
   Partition partition;
@@ -224,6 +226,14 @@ TEST_F(SegmentWriterTest, deferred_backlogs_are_written_before_the_ring_reaches_
   EXPECT_EQ(defer_at(kLongEnough), 0u);
   while (ring_.unsettled_percent() < 70) append(two_);
   EXPECT_EQ(defer_at(now_), 1u);
+}
+
+TEST_F(SegmentWriterTest, the_write_that_creates_the_first_segment_is_not_deferred) {
+  two_.log->set_bytes(0);
+  produce(one_);
+  produce(two_);
+  EXPECT_EQ(defer_at(kLongEnough), 1u);
+  EXPECT_TRUE(two_.log->append_in_progress());
 }
 
 TEST_F(SegmentWriterTest, a_partition_with_short_retention_is_not_deferred) {

@@ -119,9 +119,11 @@ std::uint32_t SegmentWriter::do_work(Nanos now, Pace pace) {
   return begun;
 }
 
+// The first write of a partition is not deferred, because it creates a directory and a file. Thousands of
+// such writes take seconds, so the ring would fill if they began as late as deferred writes do.
 void SegmentWriter::defer_small_backlogs() {
   while (!waiting_.empty() && now_ - waiting_.front().waiting_since >= kWriteAfter &&
-         is_deferrable(waiting_.front())) {
+         is_deferrable(waiting_.front()) && waiting_.front().partition.log().bytes() > 0) {
     SegmentBacklog& backlog = waiting_.pop_front();
     backlog.deferred = true;
     // The remainder of a partly written backlog keeps its place.
