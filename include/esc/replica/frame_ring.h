@@ -42,6 +42,7 @@ inline constexpr std::uint64_t kNoEntry = UINT64_MAX;
 // number of slots.
 struct EntryRecord {
   Index index;
+  std::uint64_t frame = 0;  // number of the frame that holds the entry
   const std::byte* body = nullptr;
   // The size of the body, without the event ids (deduplication keys) that may follow a batch.
   std::uint32_t body_bytes = 0;

@@ -157,7 +157,7 @@ FrameRing::Allocation FrameRing::add_entry(std::uint64_t bytes) {
   ++current.entries;
   ++current.unsettled;
   const std::uint64_t serial = entry_back_++;
-  this->entry(serial) = EntryRecord{};
+  this->entry(serial) = EntryRecord{.frame = frame_back_ - 1};
   return {entry, serial};
 }
 
@@ -208,19 +208,9 @@ std::uint64_t FrameRing::serial_of(Index index) const {
   return kNoEntry;
 }
 
-// Frames hold consecutive serials: binary search for the one that holds this entry.
 std::uint64_t FrameRing::frame_of(std::uint64_t serial) const {
   ESC_ASSERT(serial >= entry_front_ && serial < entry_back_);
-  std::uint64_t low = frame_front_;
-  std::uint64_t high = frame_back_;
-  while (high - low > 1) {
-    const std::uint64_t middle = low + (high - low) / 2;
-    if (frame(middle).first_serial <= serial)
-      low = middle;
-    else
-      high = middle;
-  }
-  return low;
+  return entry(serial).frame;
 }
 
 void FrameRing::settle(std::uint64_t serial) {
