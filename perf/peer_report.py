@@ -59,6 +59,17 @@ def rank(run: Metrics, rate: int) -> tuple[bool, float]:
     return False, min(run["events_per_s"], run["consumed_events_per_s"])
 
 
+def credit_fixed_rate(maximum: Comparison, fixed: Comparison) -> None:
+    """Overload slows some systems down. A system's runs at the fixed rate count as its maximum if they were faster."""
+    for name in maximum.systems():
+        if maximum.problem(name) or fixed.problem(name):
+            continue
+        if fixed.median(name, "consumed_events_per_s") > maximum.median(name, "consumed_events_per_s"):
+            maximum.runs[name] = fixed.runs[name]
+            if name in fixed.nats_clients:
+                maximum.nats_clients[name] = fixed.nats_clients[name]
+
+
 def figure(value: float) -> str:
     """Rounds to three significant digits."""
     rounded = float(f"{value:.3g}")

@@ -15,7 +15,7 @@ PERF = Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(PERF), str(PERF.parent / "tests" / "e2e")]
 
 # ruff: noqa: E402
-from peer_report import BAR_MAX, Comparison, chart, check_targets, figure, rank, sustained, table
+from peer_report import BAR_MAX, Comparison, chart, check_targets, credit_fixed_rate, figure, rank, sustained, table
 from stock_clients import Workload, metrics_of, run_program
 from usage import Metrics
 
@@ -29,6 +29,13 @@ def tally(records_by_us: dict[int, int], checksum: int = 7) -> dict[str, Any]:
     for latency, records in records_by_us.items():
         buckets[math.ceil(128 * math.log(latency * 1000))] = records
     return {"records": sum(buckets), "measured": sum(buckets), "checksum": checksum, "buckets": buckets}
+
+
+class MaximumRate(unittest.TestCase):
+    def test_it_is_at_least_the_fixed_rate_that_a_system_has_sustained(self) -> None:
+        maximum = Comparison("maximum", 0, runs={"escd": [run(3000)], "nats": [run(600)], "kafka": [{}]})
+        credit_fixed_rate(maximum, Comparison("fixed", 1000, runs={name: [run()] for name in maximum.runs}))
+        self.assertEqual(maximum.runs, {"escd": [run(3000)], "nats": [run()], "kafka": [{}]})
 
 
 class LoadPrograms(unittest.TestCase):
