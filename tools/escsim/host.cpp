@@ -39,6 +39,14 @@ bool released_unwritten_batch(const replica::RaftGroup& group) {
   });
 }
 
+void size_buffers(const Scenario& s, broker::BrokerOptions& broker) {
+  broker.request_pool_bytes = 1 * kMiB;
+  broker.response_pool_bytes = (s.wide_requests ? 9 : 1) * kMiB;  // for lookups by time, one or two
+  broker.request_bytes_max = 256 * 1024;
+  broker.connection_bytes_max = 256 * 1024;
+  broker.receive_buffers = s.loop.receive_buffers;
+}
+
 void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
   group.store.punch_bytes = 8 * kKiB;       // segments are small here
   group.store.direct_bytes_min = 4 * kKiB;  // and so are appends
@@ -152,11 +160,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker.later_groups = saved_later_groups();
   broker.groups = s.groups - s.later_groups + broker.later_groups;
   broker.automatic_group_count = s.automatic_group_count;
-  broker.request_pool_bytes = 1 * kMiB;
-  broker.response_pool_bytes = (s.wide_requests ? 9 : 1) * kMiB;  // for lookups by time, one or two
-  broker.request_bytes_max = 256 * 1024;
-  broker.connection_bytes_max = 256 * 1024;
-  broker.receive_buffers = s.loop.receive_buffers;
+  size_buffers(s, broker);
   broker.groups_options.initial_rebalance_delay = 100 * kMillisecond;
   broker.groups_options.session_timeout_ms_min = 100;
   broker.groups_options.command_bytes_max = group.frame_bytes_max / 2;
