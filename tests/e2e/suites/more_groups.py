@@ -68,7 +68,7 @@ def nodes_that_joined_lead_once_a_living_cluster_has_more_groups(context: Contex
     check("cannot be reduced (now 3)" in refused, f"fewer groups: {refused}")
     refused = esctl(context, cluster, "cluster", "groups", "1000", code=1)
     check("64 Raft groups at most" in refused, f"too many groups: {refused}")
-    said = esctl(context, cluster, "--timeout", "60", "cluster", "groups", "5")
+    said = esctl(context, cluster, "cluster", "groups", "5")
     check("5 configured, 5 in use" in said, f"the result: {said}")
     all_serve(context, cluster, 5)
     check(not any("starting_anew" in node.log() for node in cluster.nodes), "no node has restarted")
@@ -179,7 +179,8 @@ def the_cluster_is_healthy_while_added_raft_groups_wait_for_a_node(context: Cont
     cluster = Cluster(context, tuning=STEADY).start()
     obstacle = Path(cluster[3].data_dir, "group-4")
     obstacle.touch()
-    esctl(context, cluster, "--timeout", "5", "cluster", "groups", "5")
+    code, out, err = run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "--timeout", "5", "cluster", "groups", "5")
+    check(code == 0 and "raft_groups_not_opened" in out, f"cluster groups: {code} {out}{err}")
     check(cluster[3].wait_log("raft_groups_not_opened .*group-4"), "the log names the cause")
     eventually(lambda: is_healthy(context, cluster), 60, what="the cluster is healthy")
     for node in cluster.nodes:
