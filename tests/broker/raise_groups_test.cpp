@@ -47,47 +47,17 @@ TEST_F(RaiseGroups, never_lowers_the_number_nor_takes_an_absurd_one) {
             (replica::RaftGroupCount{.groups = 7, .later = 5}));
 }
 
-TEST_F(RaiseGroups, a_node_that_serves_opens_them_at_its_next_start) {
+TEST_F(RaiseGroups, the_status_shows_raft_groups_that_are_not_open_yet) {
   world.finalize();
-  EXPECT_FALSE(other_groups(*world.broker).has_value());
   ASSERT_EQ(raise(4), ErrorCode::none) << said;
-  const auto other = other_groups(*world.broker);
-  ASSERT_TRUE(other.has_value());
-  EXPECT_EQ(other->count, (replica::RaftGroupCount{.groups = 4, .later = 2}));
-  EXPECT_FALSE(other->at_once);
   const auto status = world.call<wire::NodeStatusResponse>(wire::NodeStatusRequest{}, 0);
   EXPECT_EQ(status.cluster_groups, 4);
   EXPECT_EQ(status.groups.size(), 2u);
-}
-
-TEST_F(RaiseGroups, a_node_without_the_group_of_a_partition_begins_again) {
-  world.finalize();
-  ASSERT_EQ(raise(4), ErrorCode::none) << said;
-  replica::Topic elsewhere;
-  elsewhere.name = "elsewhere";
-  elsewhere.partitions = {{PartitionId(900), RaftGroupId(3)}};
-  const auto command = replica::encode(replica::CreateTopic{elsewhere});
-  ASSERT_TRUE(world.broker->on_metadata(RaftGroupId(0), Index(1000), command).has_value());
-  ASSERT_TRUE(other_groups(*world.broker).has_value());
-  EXPECT_TRUE(other_groups(*world.broker)->at_once);
-}
-
-// Nobody has ever led here: the node has just been started.
-TEST(RaiseGroupsAtTheStart, a_node_that_has_not_caught_up_begins_again) {
-  World world(3);
-  world.apply_metadata(replica::SetRaftGroupCount{{.groups = 2, .later = 0}});
-  EXPECT_FALSE(other_groups(*world.broker).has_value()) << "it has them";
-  world.apply_metadata(replica::SetRaftGroupCount{{.groups = 3, .later = 1}});
-  ASSERT_TRUE(other_groups(*world.broker).has_value());
-  EXPECT_TRUE(other_groups(*world.broker)->at_once);
-}
-
-// It has counted the directories, because its own file was lost.
-TEST(RaiseGroupsAtTheStart, a_node_that_takes_later_groups_for_first_ones_begins_again) {
-  World world(3);
-  world.apply_metadata(replica::SetRaftGroupCount{{.groups = 2, .later = 1}});
-  ASSERT_TRUE(other_groups(*world.broker).has_value());
-  EXPECT_EQ(other_groups(*world.broker)->count, (replica::RaftGroupCount{.groups = 2, .later = 1}));
+  world.broker->context().raise_group_count({.groups = 4, .later = 2});
+  const auto announced = world.call<wire::NodeStatusResponse>(wire::NodeStatusRequest{}, 0);
+  ASSERT_EQ(announced.groups.size(), 4u);
+  EXPECT_EQ(announced.groups[3].group_id, 3);
+  EXPECT_EQ(announced.groups[3].leader_id, -1);
 }
 
 struct LaterGroup : testing::Test {

@@ -119,5 +119,36 @@ TEST(AddedRaftGroups, a_node_that_has_forgotten_their_number_recovers_its_replic
   EXPECT_EQ(host.incarnation(RaftGroupId(2)), before);
 }
 
+TEST(AddedRaftGroups, a_node_without_the_raft_group_of_a_partition_restarts) {
+  GrowingCluster cluster;
+  cluster.boot();
+  EXPECT_EQ(cluster.create_topic(), 1U);
+  cluster.await_growth();
+  Host& host = cluster.node(2);
+  host.crash(sim::CrashKind::power);
+  host.replace_disk();
+  host.boot();
+  cluster.await_growth();
+  EXPECT_EQ(host.boots(), 3U);
+  EXPECT_EQ(host.group(RaftGroupId(2))->partitions().size(), 1U);
+}
+
+// A node that has lost node.toml counts its directories.
+TEST(AddedRaftGroups, a_node_that_takes_them_for_initial_ones_restarts) {
+  GrowingCluster cluster;
+  cluster.configure = [](const Host& booting, shard::ShardOptions& options) {
+    if (booting.boots() == 2) options.broker.later_groups = 0;
+  };
+  cluster.boot();
+  cluster.await_growth();
+  cluster.run_for(kSecond);
+  Host& host = cluster.node(2);
+  host.crash(sim::CrashKind::process);
+  host.boot();
+  cluster.await_growth();
+  EXPECT_EQ(host.boots(), 3U);
+  EXPECT_EQ(host.group(RaftGroupId(0))->options().groups, 1U);
+}
+
 }  // namespace
 }  // namespace esc::failover
