@@ -177,7 +177,7 @@ struct World final : replica::RaftGroupOwner, Router {
   [[nodiscard]] WallMs time() const override { return clock.wall_ms() + clock_behind_ms; }
   [[nodiscard]] std::uint32_t cores() const override { return core_count; }
   [[nodiscard]] CoreId self() const override { return CoreId(0); }
-  [[nodiscard]] CoreId core_of(RaftGroupId) const override { return CoreId(0); }
+  [[nodiscard]] CoreId core_of(RaftGroupId id) const override { return CoreId(id.value() % core_count); }
 
   // To the next event, but never over what the groups wait for.
   void step() { clock.run_until(std::min(clock.next_at(), clock.now() + kMillisecond)); }
