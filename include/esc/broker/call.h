@@ -38,11 +38,20 @@ struct SideCall {
   bool unauthenticated = false;
 };
 
+// The heap state of calls for which no component waits. See Router::keep().
+struct DetachedCalls : ListNode<DetachedCalls> {
+  virtual ~DetachedCalls() = default;
+};
+
 // Delivers calls between the cores of a node. Calls from one core to another arrive in order. If a core calls
 // itself, `run` executes inside send() and `done` inside reply().
 class Router {
  public:
-  virtual ~Router() = default;
+  virtual ~Router() {
+    while (!detached_.empty()) delete &detached_.pop_front();
+  }
+  // Frees `calls` if the node stops before the last reply, whose handler otherwise unlinks and frees them.
+  void keep(DetachedCalls& calls) { detached_.push_back(calls); }
   virtual void send(Call& call) = 0;   // sets `origin`; the caller must set `target`
   virtual void reply(Call& call) = 0;  // must be called on the target core
   virtual void send_to_side_thread(SideCall& call) = 0;
@@ -52,6 +61,9 @@ class Router {
   [[nodiscard]] virtual CoreId self() const = 0;
   // Returns the core that runs the local replica. Raft group 0 runs on core 0.
   [[nodiscard]] virtual CoreId core_of(RaftGroupId id) const = 0;
+
+ private:
+  IntrusiveList<DetachedCalls> detached_;
 };
 
 }  // namespace esc::broker

@@ -4,7 +4,8 @@
 //
 // Threading: `ask` runs on all cores concurrently, so it must not modify its captures. `then` runs on the
 // calling core after the last result arrives. With only one core, that happens before ask_every_core()
-// returns. Memory: the calls are allocated on the heap and freed after `then`.
+// returns. Memory: the calls are allocated on the heap and freed after `then`, or after the broker if the
+// node stops first.
 #pragma once
 
 #include <memory>
@@ -18,7 +19,7 @@
 namespace esc::broker {
 
 template <class Ask, class Then>
-class EveryCore {
+class EveryCore final : public DetachedCalls {
  public:
   using Returned = std::invoke_result_t<const Ask&, Broker&>;
   using CoreResult = std::conditional_t<std::is_void_v<Returned>, std::monostate, Returned>;
@@ -32,8 +33,10 @@ class EveryCore {
 
   static void start(Router& router, Ask ask, Then then) {
     EveryCore& all = *std::make_unique<EveryCore>(std::move(ask), std::move(then), router.cores()).release();
+    router.keep(all);
     all.gather_.begin(&all, [](void* context) {
       const std::unique_ptr<EveryCore> owned(static_cast<EveryCore*>(context));
+      owned->unlink();
       owned->then_(owned->parts_);
     });
     for (CorePart& part : all.parts_) part.all = &all;
