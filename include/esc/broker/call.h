@@ -48,7 +48,10 @@ struct DetachedCalls : ListNode<DetachedCalls> {
 class Router {
  public:
   virtual ~Router() {
-    while (!detached_.empty()) delete &detached_.pop_front();
+    detached_.for_each([](DetachedCalls& calls) {
+      calls.unlink();
+      delete &calls;
+    });
   }
   // Frees `calls` if the node stops before the last reply, whose handler otherwise unlinks and frees them.
   void keep(DetachedCalls& calls) { detached_.push_back(calls); }
