@@ -20,7 +20,7 @@ std::uint64_t g_allocated_bytes = 0;
   std::free(memory);
 }
 [[gnu::noinline]] void operator delete(void* memory, std::size_t) noexcept {
-  std::free(memory);
+  std::free(memory);  // NOLINT(clang-analyzer-cplusplus.NewDelete): this call is the one release
 }
 
 namespace esc::store::testing {
