@@ -74,12 +74,11 @@ void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
 
 // A canary lives until the next one is sent, because the produce path may access it after completing it.
 struct Canaries::Canary : ProduceCall {
-  explicit Canary(RaftGroupId id) : group(id), room(id.value() + 1) {}
+  explicit Canary(RaftGroupId id) : group(id) {}
 
   RaftGroupId group;
   bool landed = false;
   ProduceItem event;
-  std::vector<replica::CommitWaiter> room;  // storage for `waiters`
   std::array<std::byte, kCanaryBatchBytes> bytes{};
 };
 
@@ -142,7 +141,6 @@ void Canaries::send(RaftGroupId group, const TopicView& topic, PartitionId parti
   canary.event.record_count = 1;
   canary.event.replicas_min = static_cast<std::uint32_t>(topic.settings.min_insync_replicas);
   canary.first = &canary.event;
-  canary.waiters = canary.room;
   canary.started = now;
   canary.deadline = now + kCanaryTimeout;
   canary.target = context_.router().self();

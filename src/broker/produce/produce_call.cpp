@@ -1,6 +1,7 @@
 #include "produce_call.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "../cluster/in_sync.h"
 #include "../core/request_fields.h"
@@ -46,7 +47,7 @@ void on_committed(replica::CommitWaiter& waiter, Errc code) {
   if (code != Errc::ok) {
     // Other nodes may still commit these batches, so the outcome is unknown. Fail only this Raft group's
     // items, because the client must not resend batches that another Raft group has committed.
-    const RaftGroupId group(static_cast<std::uint32_t>(&waiter - call.waiters.data()));
+    const RaftGroupId group = static_cast<GroupCommit&>(waiter).group;
     for (ProduceItem* item = call.first; item != nullptr; item = item->next) {
       const bool open = item->code == wire::ErrorCode::none || item->rejected_by_sequence();
       if (item->group == group && open) item->code = wire::ErrorCode::not_leader_or_follower;
@@ -55,18 +56,26 @@ void on_committed(replica::CommitWaiter& waiter, Errc code) {
   if (--call.uncommitted == 0) conclude(call);
 }
 
+// Returns the call's waiter for the item's Raft group, and adds one if there is none.
+GroupCommit& commit_of(ProduceCall& call, ProduceItem& item) {
+  for (GroupCommit* commit = call.commits; commit != nullptr; commit = commit->next) {
+    if (commit->group == item.group) return *commit;
+  }
+  item.commit.group = item.group;
+  item.commit.context = &call;
+  item.commit.done = &on_committed;
+  item.commit.next = std::exchange(call.commits, &item.commit);
+  return item.commit;
+}
+
 // Waits until each Raft group has committed the appended batches.
 void await_commits(CoreContext& context, ProduceCall& call) {
   call.uncommitted = 1;
-  for (replica::RaftGroup* const group : context.local_groups()) {
-    if (group->id().value() >= call.waiters.size()) break;  // the call has no batch for this or a later one
-    replica::CommitWaiter& waiter = call.waiters[group->id().value()];
-    if (waiter.index == Index(0) || context.options().injected_bug == InjectedBug::produce_without_commit)
+  for (GroupCommit* commit = call.commits; commit != nullptr; commit = commit->next) {
+    if (commit->index == Index(0) || context.options().injected_bug == InjectedBug::produce_without_commit)
       continue;
     ++call.uncommitted;
-    waiter.context = &call;
-    waiter.done = &on_committed;
-    group->wait_committed(waiter);
+    context.group(commit->group)->wait_committed(*commit);
   }
   if (--call.uncommitted == 0) conclude(call);
 }
@@ -76,7 +85,7 @@ void await_commits(CoreContext& context, ProduceCall& call) {
 bool confirm_rejection(replica::RaftGroup& group, ProduceCall& call, ProduceItem& item) {
   const auto barrier = group.append_command(logfmt::EntryKind::noop, PartitionId(0), {});
   if (barrier) {
-    group.expect(call.waiters[item.group.value()], *barrier);
+    group.expect(commit_of(call, item), *barrier);
     return true;
   }
   item.code = to_error_code(barrier.error());
@@ -173,7 +182,7 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
   item.append_time = appended->append_time;
   if (item.transaction != nullptr) item.transaction->branch = appended->branch;
   // A duplicate waits for the original batch, whose index may precede this request's other batches.
-  group.expect(call.waiters[item.group.value()], appended->index);
+  group.expect(commit_of(call, item), appended->index);
   if (!item.ids.ids.empty()) {
     context.metrics().dedup_hits.add(appended->dropped);
     context.metrics().dedup_misses.add(item.ids.ids.size() - appended->dropped);
@@ -232,7 +241,7 @@ bool replicated(CoreContext& context, ProduceCall& call) {
       all = false;
     if (item->replicas_min <= 1 || item->code != wire::ErrorCode::none) continue;
     const replica::RaftGroup& group = *context.group(item->group);
-    const Index index = call.waiters[item->group.value()].index;
+    const Index index = commit_of(call, *item).index;
     const auto has_it = [&](const raft::Progress& peer) { return peer.match >= index; };
     if (group.leading() && count_replicas(group, has_it) >= item->replicas_min) continue;
     if (group.leading() && in_time) {

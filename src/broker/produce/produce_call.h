@@ -33,6 +33,12 @@ struct TransactionalItem {
   Index branch{0};
 };
 
+// Waits for the commit of all batches that one call has appended to one Raft group.
+struct GroupCommit : replica::CommitWaiter {
+  RaftGroupId group;
+  GroupCommit* next = nullptr;  // for another Raft group of the same call
+};
+
 // One partition's batch in a Produce request, with the result of appending it.
 struct ProduceItem {
   PartitionId partition;
@@ -63,6 +69,7 @@ struct ProduceItem {
   std::uint32_t replicas_min = 1;  // replicas that must have the batch before it is acknowledged
   wire::ProduceResponse::Partition* answer = nullptr;
   ProduceItem* next = nullptr;  // next item for the same core
+  GroupCommit commit;           // used only by the first appended item of each Raft group
 
   void evaluate(const wire::BatchVerdict& verdict) {
     code = verdict.code;
@@ -89,10 +96,8 @@ struct ProduceCall : Part<ProduceItem>, ListNode<ProduceCall> {
   ProduceItem* cursor = nullptr;  // next to append
   Nanos started = 0;              // arrival time of the request
   Nanos deadline = 0;
-  // Indexed by Raft group id. The calls to different cores share this array, and each core uses only the
-  // elements of its own Raft groups.
-  std::span<replica::CommitWaiter> waiters;
-  std::uint32_t uncommitted = 0;  // Raft groups that have yet to commit
+  GroupCommit* commits = nullptr;  // one for each Raft group to which the call has appended
+  std::uint32_t uncommitted = 0;   // Raft groups that have yet to commit
   // True if the request has no other call and this call runs on the connection's core. The request buffer can
   // then be released as soon as the batches are appended.
   bool sole = false;

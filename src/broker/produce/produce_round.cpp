@@ -116,8 +116,7 @@ void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& ter
 
 bool ProduceRound::prepare(const Broker& broker, RequestMemory& room, std::size_t count) {
   memory = &room;
-  waiters = room.allocate<replica::CommitWaiter>(broker.context().options().groups);
-  return Scatter::prepare(broker, room, count) && waiters.data() != nullptr;
+  return Scatter::prepare(broker, room, count);
 }
 
 void ProduceRound::send(Broker& broker, Request& of, const ProduceTerms& terms, void* its_context,
@@ -143,7 +142,6 @@ void ProduceRound::go_on(Router& router) {
     call.principal = principal;
     call.has_groups = has_groups;
     call.deadline = deadline;
-    call.waiters = waiters;
   }
   if (request->connection != nullptr) request->connection->count_calls(parts, &ProduceCall::has_items);
   parts[router.self().value()].sole = used == 1;

@@ -43,7 +43,6 @@ void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& ter
 // The round has one item (ProduceItem) for each batch.
 struct ProduceRound : Scatter<ProduceCall>, ListNode<ProduceRound>, SideCall {
   RequestMemory* memory = nullptr;
-  std::span<replica::CommitWaiter> waiters;  // indexed by Raft group
   Request* request = nullptr;
   // Identifies the client's connection, so that the rounds of one connection can be sent in arrival order.
   const Connection* connection = nullptr;

@@ -116,8 +116,7 @@ ProduceTerms ProduceStream::terms_now(const TopicView* view) const {
 // Allocates a buffer for the current batch. Returns false if the connection must wait.
 bool ProduceStream::find_room() {
   if (!find_round()) return false;
-  ProduceItem& item = filled_->work.items[filled_->items];
-  item = {};
+  ProduceItem& item = *std::construct_at(&filled_->work.items[filled_->items]);
   item.answer = &partitions_[partitions_begun_];
   const TopicView* const view = topic();
   const bool taken = find_target(terms_now(view), view, item.answer->index, item);
@@ -167,13 +166,8 @@ void ProduceStream::end_batch() {
   item.held = std::exchange(filling_, {});
   if (request_.connection != nullptr)
     broker_.request_manager().request_memory_queue().settle(request_.connection->memory_waiter());
-  const TopicView* const view = topic();
-  // The round has no waiter for a Raft group that was added after the round began. The client retries.
-  const auto* const target = ClusterView::partition(view, item.answer->index);
-  if (item.code == wire::ErrorCode::none && target != nullptr &&
-      target->group.value() >= filled_->work.waiters.size())
-    item.code = wire::ErrorCode::unknown_topic_or_partition;
   if (item.code == wire::ErrorCode::none) {
+    const TopicView* const view = topic();
     prepare_item(broker_, filled_->memory, terms_now(view), view, item.answer->index,
                  item.held.first(batch_bytes_), item);
   }
