@@ -28,7 +28,7 @@ constexpr Nanos kCanaryPartitionsAgainAfter = kSecond;
 // clients.
 constexpr Nanos kCanaryLookEvery = kMillisecond;
 
-struct CanaryRound {
+struct CanaryRound : DetachedCalls {
   CanaryRound(CanaryOutcomes wanted, std::function<void(CanaryOutcomes)> next, std::uint32_t cores)
       : outcomes(std::move(wanted)), then(std::move(next)), calls(cores) {}
 
@@ -59,12 +59,14 @@ void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
                      std::function<void(CanaryOutcomes)> then) {
   CanaryRound& round =
       *std::make_unique<CanaryRound>(std::move(wanted), std::move(then), router.cores()).release();
+  router.keep(round);
   for (CanaryCall& call : round.calls) {
     call.outcomes = round.outcomes;
     call.time_limit = time_limit;
   }
   round.gather.begin(&round, [](void* context) {
     const std::unique_ptr<CanaryRound> owned(static_cast<CanaryRound*>(context));
+    owned->unlink();
     owned->then(std::move(owned->outcomes));
   });
   round.gather.send_parts(router, round.calls, [](Call& call, Broker& target) {

@@ -14,7 +14,7 @@ constexpr std::size_t kMessagesWaitingMax = 100'000;  // per Raft group
 // A payload may exceed this by one message and still fits on every peer link.
 constexpr std::size_t kForwardedBytes = 12 * kKiB;
 
-struct ForwardCall : Call {
+struct ForwardCall : Call, DetachedCalls {
   std::deque<txn::Message> messages;
 };
 
@@ -45,7 +45,12 @@ void TransactionRouter::send_to_core(RaftGroupId group) {
       target.transactions().send(std::move(message));
     target.context().router().reply(base);
   };
-  call.done = [](Call& base, Broker&) { delete &static_cast<ForwardCall&>(base); };
+  call.done = [](Call& base, Broker&) {
+    DetachedCalls& ended = static_cast<ForwardCall&>(base);
+    ended.unlink();
+    delete &ended;
+  };
+  context_.router().keep(call);
   context_.router().send(call);
 }
 
