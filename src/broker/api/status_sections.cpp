@@ -77,6 +77,15 @@ void render_documents(CoreContext& context, SharedSections sections,
   context.router().send_to_side_thread(*call.release());
 }
 
+void collect_clients_and_documents(CoreContext& context, const std::shared_ptr<StatusSections>& sections,
+                                   const std::function<void(SharedSections)>& done) {
+  if ((sections->collected & section::kClients) == 0) return render_documents(context, sections, done);
+  collect_clients(context.router(), &Clients::connected, [&context, sections, done](ClientHistory all) {
+    sections->clients = std::move(all);
+    render_documents(context, sections, done);
+  });
+}
+
 std::vector<wire::NodeStatusResponse::Setting> list_settings(const std::vector<Setting>& settings) {
   std::vector<wire::NodeStatusResponse::Setting> listed;
   for (const Setting& setting : settings) {
@@ -103,24 +112,15 @@ void collect_sections(Broker& broker, const Request& request, std::int32_t reque
   if (context.options().inspector == nullptr) sections->requested &= ~section::kDocuments;
   if (sections->requested == 0) return done(sections);
   sections->collected = sections->requested & allowed_sections(context, request);
+  if ((sections->collected & section::kAbortMarkers) == 0)
+    return collect_clients_and_documents(context, sections, done);
   ask_every_core(
-      context.router(),
-      [wanted = sections->collected](Broker& target) {
-        StatusSections part;
-        if ((wanted & section::kAbortMarkers) != 0)
-          part.abort_markers = count_abort_markers(target.context());
-        return part;
-      },
+      context.router(), [](Broker& target) { return count_abort_markers(target.context()); },
       [&context, sections, done = std::move(done)](const auto& cores) {
         for (const auto& core : cores) {
-          for (const auto& [topic, count] : core.answer.abort_markers)
-            sections->abort_markers[topic] += count;
+          for (const auto& [topic, count] : core.answer) sections->abort_markers[topic] += count;
         }
-        if ((sections->collected & section::kClients) == 0) return render_documents(context, sections, done);
-        collect_clients(context.router(), &Clients::connected, [&context, sections, done](ClientHistory all) {
-          sections->clients = std::move(all);
-          render_documents(context, sections, done);
-        });
+        collect_clients_and_documents(context, sections, done);
       });
 }
 
