@@ -4,6 +4,7 @@
 
 #include "members/incarnation_file.h"
 #include "members/quarantine.h"
+#include "paths.h"
 
 namespace esc::replica {
 namespace {
@@ -26,9 +27,9 @@ Status check_unused(io::Files& files, const RaftGroupOptions& options) {
 
 Result<std::unique_ptr<wal::Log>> create_replica(io::Files& files, io::Disk& disk, io::Clock& clock,
                                                  const RaftGroupOptions& options) {
-  for (const char* name : {"/partitions", "/ids"}) {
-    if (Status status = files.make_directories(options.data_directory + name); !status)
-      return std::unexpected(status.error());
+  for (const std::string& path :
+       {partitions_path(options.data_directory), event_ids_path(options.data_directory)}) {
+    if (Status status = files.make_directories(path); !status) return std::unexpected(status.error());
   }
   if (Status status = check_unused(files, options); !status) return std::unexpected(status.error());
   wal::RecoveryReport report;
@@ -44,7 +45,7 @@ Status create_incarnation(io::Files& files, Prng& prng, const RaftGroupOptions& 
   if (options.peers.empty()) return {};  // a single node has no incarnation
   std::vector<std::byte> contents;
   encode_incarnation_file({.incarnation = draw_incarnation(prng), .pledged = {}}, contents);
-  return io::write_file_atomically(files, options.data_directory + "/incarnation", contents);
+  return io::write_file_atomically(files, incarnation_path(options.data_directory), contents);
 }
 
 }  // namespace esc::replica

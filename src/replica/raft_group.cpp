@@ -6,6 +6,7 @@
 #include "esc/replica/forced_reconfiguration.h"
 #include "members/incarnation_file.h"
 #include "members/quarantine.h"
+#include "paths.h"
 #include "raft_group_parts.h"
 #include "recovery.h"
 
@@ -18,9 +19,9 @@ Status quarantine_damaged(io::Files& files, obs::LogSource log, const RaftGroupO
   if (!moved) return std::unexpected(std::move(moved.error()));
   if (!*moved) return {};
   if (options.replica_injected_bug == InjectedBug::damage_keeps_incarnation) {
-    if (auto kept = io::read_whole_file(files, (*moved)->data + "/incarnation", kIncarnationFileBytesMax)) {
+    if (auto kept = io::read_whole_file(files, incarnation_path((*moved)->data), kIncarnationFileBytesMax)) {
       static_cast<void>(files.make_directories(options.data_directory));
-      static_cast<void>(io::write_file_atomically(files, options.data_directory + "/incarnation", *kept));
+      static_cast<void>(io::write_file_atomically(files, incarnation_path(options.data_directory), *kept));
     }
   }
   log.warn("group_put_aside", {{"group", options.id},

@@ -1,6 +1,7 @@
 #include "raft_group_state.h"
 
 #include <utility>
+#include "paths.h"
 
 namespace esc::replica {
 
@@ -10,7 +11,7 @@ RaftGroupState::RaftGroupState(RaftGroupContext given, ReplicatedLog::Owner& own
       tail_cache(ring),
       partitions(
           context.env.files, context.env.disk,
-          {.directory = context.options.data_directory + "/partitions",
+          {.directory = partitions_path(context.options.data_directory),
            .store = context.options.store,
            .burying =
                [this](Partition& partition) { derived_state.ids().forget_deleted_partition(partition); }}),

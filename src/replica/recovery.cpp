@@ -6,6 +6,7 @@
 #include "esc/wire/record_batch.h"
 #include "log/readable.h"
 #include "members/quarantine.h"
+#include "paths.h"
 
 namespace esc::replica {
 
@@ -13,7 +14,7 @@ Status Recovery::run() {
   RaftGroupContext& context = parts_.context;
   const Nanos started = context.now = context.env.clock.now();
   const std::string& directory = context.options.data_directory;
-  if (Status status = context.env.files.make_directories(directory + "/partitions"); !status) return status;
+  if (Status status = context.env.files.make_directories(partitions_path(directory)); !status) return status;
   // After a crash between rename and directory sync, the checkpoint is visible but not durable. Sync it
   // before the WAL that it covers is recycled.
   if (Status status = context.env.files.sync_directory(directory); !status) return status;
@@ -286,7 +287,7 @@ Status Recovery::open_membership(const wal::RecoveryReport& report) {
 // Rejects starting a former cluster member without peers, because it would form its own majority.
 Status Recovery::check_never_member() const {
   const RaftGroupContext& context = parts_.context;
-  const auto exists = context.env.files.exists(context.options.data_directory + "/incarnation");
+  const auto exists = context.env.files.exists(incarnation_path(context.options.data_directory));
   if (!exists) return std::unexpected(exists.error());
   if (!*exists) return {};
   return fail(Errc::invalid_argument,

@@ -5,6 +5,7 @@
 
 #include "../log/checkpoint_format.h"
 #include "../log/checkpointer.h"
+#include "../paths.h"
 #include "incarnation_file.h"
 #include "quarantine.h"
 
@@ -19,12 +20,8 @@ struct LogEnd {
   std::vector<raft::ConfigurationEntry> members;
 };
 
-std::string file_of(const std::string& data_directory) {
-  return data_directory + "/incarnation";
-}
-
 Result<IncarnationFile> read_file(io::Files& files, const std::string& data_directory) {
-  const std::string path = file_of(data_directory);
+  const std::string path = incarnation_path(data_directory);
   auto bytes = io::read_whole_file(files, path, kIncarnationFileBytesMax);
   if (!bytes) return std::unexpected(std::move(bytes.error()));
   return decode_incarnation_file(*bytes, path);
@@ -83,7 +80,7 @@ Result<ReconfigurationReport> inspect_reconfiguration(io::Files& files, const Re
   if (!damaged) return std::unexpected(damaged.error());
   if (*damaged)
     return fail(Errc::corruption, rejection(place, "the data is marked as damaged; choose another node"));
-  const auto exists = files.exists(file_of(place.data_directory));
+  const auto exists = files.exists(incarnation_path(place.data_directory));
   if (!exists) return std::unexpected(exists.error());
   if (!*exists && place.came_later) return ReconfigurationReport{.voters = {}, .blank = true};
   if (!*exists) {
@@ -131,7 +128,7 @@ Status request_reconfiguration(io::Files& files, const ReplicaLocation& place) {
   file->reconfiguration = {.state = ForcedReconfiguration::State::wanted};
   std::vector<std::byte> contents;
   encode_incarnation_file(*file, contents);
-  return io::write_file_atomically(files, file_of(place.data_directory), contents);
+  return io::write_file_atomically(files, incarnation_path(place.data_directory), contents);
 }
 
 bool reconfiguration_is_requested(io::Files& files, const std::string& data_directory) {

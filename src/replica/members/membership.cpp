@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "../log/checkpoint_format.h"
+#include "../paths.h"
 #include "../raft_group_state.h"
 #include "../snapshot/snapshot_messages.h"
 #include "esc/base/byte_codec.h"
@@ -11,7 +12,6 @@
 namespace esc::replica {
 namespace {
 
-constexpr std::string_view kIncarnationFile = "incarnation";
 constexpr Nanos kFirstWord = 2 * kSecond;  // delay before the node first logs that it is waiting
 constexpr Nanos kNextWord = 10 * kSecond;
 constexpr Nanos kSilence = kSecond;
@@ -101,7 +101,7 @@ void Membership::set_initial_voters(const raft::Configuration& members) {
 
 Status Membership::open(const Found& found) {
   if (Status status = starts_.open(); !status) return status;
-  const std::string path = group_.context.options.data_directory + "/" + std::string(kIncarnationFile);
+  const std::string path = incarnation_path(group_.context.options.data_directory);
   io::Files& files = group_.context.env.files;
   auto exists = files.exists(path);
   if (!exists) return std::unexpected(std::move(exists.error()));
@@ -367,9 +367,8 @@ void Membership::on_saved(Errc code) {
   // No peer has heard of the new state. The other Raft groups keep serving, and do_work() retries.
   if (group_.context.failed || code == Errc::no_space) return;
   if (code != Errc::ok) {
-    group_.context.fail("writing " + group_.context.options.data_directory + "/" +
-                        std::string(kIncarnationFile) + " failed (" + std::string(to_string(code)) +
-                        "); check the device, then restart");
+    group_.context.fail("writing " + incarnation_path(group_.context.options.data_directory) + " failed (" +
+                        std::string(to_string(code)) + "); check the device, then restart");
     return;
   }
   const bool bootstraps = saving_.bootstrapped && !file_.bootstrapped;

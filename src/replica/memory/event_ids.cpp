@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "../paths.h"
 #include "esc/dedup/id_block.h"
 #include "esc/wire/record_batch.h"
 
@@ -11,7 +12,7 @@ namespace esc::replica {
 EventIds::EventIds(const RaftGroupContext& context, const PartitionSet& partitions)
     : context_(context),
       partitions_(partitions),
-      deduper_(context.env.disk, context.options.data_directory + "/ids") {}
+      deduper_(context.env.disk, event_ids_path(context.options.data_directory)) {}
 
 std::expected<DeduplicatedBatch, Errc> EventIds::remove_duplicates(Partition& partition, ByteView batch,
                                                                    const BatchIds& ids) {
