@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cinttypes>
 #include <cstring>
+#include <string_view>
 #include <tuple>
 
 namespace esc::bench {
@@ -11,6 +12,7 @@ namespace esc::bench {
 bool AckedRange::absorb(const AckedRange& next) {
   if (next.run_id != run_id || next.producer != producer || next.partition != partition) return false;
   if (next.base_offset != end_offset() || next.first_sequence != first_sequence + count) return false;
+  if (next.early != early) return false;
   count += next.count;
   return true;
 }
@@ -30,8 +32,9 @@ AckLogWriter::~AckLogWriter() {
 
 void AckLogWriter::write(const AckedRange& range) {
   const std::lock_guard lock(mutex_);
-  std::fprintf(file_, "%016" PRIx64 " %u %u %" PRId64 " %" PRIu64 " %" PRIu64 "\n", range.run_id,
-               range.producer, range.partition, range.base_offset, range.first_sequence, range.count);
+  std::fprintf(file_, "%016" PRIx64 " %u %u %" PRId64 " %" PRIu64 " %" PRIu64 "%s\n", range.run_id,
+               range.producer, range.partition, range.base_offset, range.first_sequence, range.count,
+               range.early ? " early" : "");
 }
 
 bool AckLogWriter::flush() {
@@ -61,6 +64,7 @@ Result<std::vector<AckedRange>> read_ack_logs(std::span<const std::string> paths
       } else if (std::sscanf(line, "%" SCNx64 " %u %u %" SCNd64 " %" SCNu64 " %" SCNu64, &range.run_id,
                              &range.producer, &range.partition, &range.base_offset, &range.first_sequence,
                              &range.count) == 6) {
+        range.early = std::string_view(line).ends_with(" early\n");
         if (wanted) ranges.push_back(range);
       } else {
         bad = path + ":" + std::to_string(number) + ": not an ack log line";

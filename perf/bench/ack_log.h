@@ -3,7 +3,7 @@
 //
 // Text, one line per contiguous range:
 //   esc-ack-log 1 <topic>
-//   <run id, hex> <producer> <partition> <base offset> <first sequence> <count>
+//   <run id, hex> <producer> <partition> <base offset> <first sequence> <count> [early]
 // Several runs may append to one file. A last line without newline (a killed bench) is ignored.
 #pragma once
 
@@ -26,6 +26,9 @@ struct AckedRange {
   std::int64_t base_offset = 0;
   std::uint64_t first_sequence = 0;
   std::uint64_t count = 0;
+  // The broker accepted these records after it had rejected earlier ones of the same pipeline. A producer
+  // without idempotence cannot prevent this if the broker loses leadership and regains it.
+  bool early = false;
 
   [[nodiscard]] std::int64_t end_offset() const { return base_offset + static_cast<std::int64_t>(count); }
   // Extends this range when `next` continues it in sequence and offset.

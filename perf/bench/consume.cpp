@@ -112,6 +112,7 @@ void VerifyingSink::on_batch(std::uint32_t partition, wire::BatchView batch, Nan
   }
   const std::int64_t skip_below = state.next_offset;
   state.next_offset = batch.next_offset();
+  state.leader_epoch = batch.leader_epoch();
   if (!batch.crc_valid() || !reader_.open(batch)) {
     report_.damaged += static_cast<std::uint64_t>(batch.record_count());
     note("partition " + std::to_string(partition) + ": damaged batch at offset " +
@@ -177,7 +178,12 @@ void VerifyingSink::check_order(Partition& state, std::uint32_t partition, std::
   const auto [found, fresh] = state.streams.try_emplace({event.run_id, event.producer});
   Stream& stream = found->second;
   if (fresh) stream.next = event.sequence;  // reading may begin anywhere
+  // Within one leader epoch, a broker has no reason to accept a record early.
+  const bool early =
+      state.range < state.range_end && acked_[state.range].early && offset >= acked_[state.range].base_offset;
+  if (early && state.leader_epoch > stream.leader_epoch) return;
   if (event.sequence >= stream.next) {
+    stream.leader_epoch = state.leader_epoch;
     if (event.sequence > stream.next) stream.gaps.emplace_back(stream.next, event.sequence);
     stream.next = event.sequence + 1;
     return;

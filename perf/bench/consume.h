@@ -86,11 +86,13 @@ class VerifyingSink : public BatchSink {
   struct Stream {
     std::uint64_t next = 0;                                     // highest sequence seen + 1
     std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;  // sequences skipped: [first, end)
+    std::int32_t leader_epoch = 0;                              // of the record before `next`
   };
   struct Partition {
     std::int64_t next_offset = 0;
-    std::size_t range = 0;      // first range of this partition not passed yet
-    std::size_t range_end = 0;  // one past its last
+    std::int32_t leader_epoch = 0;  // of the current batch
+    std::size_t range = 0;          // first range of this partition not passed yet
+    std::size_t range_end = 0;      // one past its last
     std::map<std::pair<std::uint64_t, std::uint32_t>, Stream> streams;  // by run and producer
   };
 

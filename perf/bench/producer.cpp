@@ -163,6 +163,7 @@ void Producer::send(Link& link, ProduceCall call) {
     link.connection->queue(batch->wire);
     Partition& partition = partitions_[batch->partition];
     ++partition.in_flight;
+    partition.interrupted = false;
     if (std::exchange(partition.sent_to, link.broker) != link.broker) partition.settled = false;
   }
   batches_in_flight_ += static_cast<std::uint32_t>(call.batches.size());
@@ -267,7 +268,8 @@ void Producer::acknowledge(Batch& batch, std::int64_t base_offset, Nanos now) {
                          .partition = batch.partition,
                          .base_offset = base_offset,
                          .first_sequence = batch.first_sequence,
-                         .count = batch.count};
+                         .count = batch.count,
+                         .early = partition.interrupted && !context_.options->idempotent};
   AckedRange& known = partition.acked;
   if (known.absorb(range)) return;
   if (known.count > 0) context_.ack_log->write(known);
@@ -296,7 +298,7 @@ bool Producer::retriable(const Batch& batch, wire::ErrorCode code) const {
 void Producer::put_back(Batch* batch) {
   Partition& partition = partitions_[batch->partition];
   --partition.in_flight;
-  partition.settled = false;
+  if (std::exchange(partition.settled, false)) partition.interrupted = true;
   auto at = partition.closed.begin();
   while (at != partition.closed.end() && (*at)->first_sequence < batch->first_sequence) ++at;
   partition.closed.insert(at, batch);

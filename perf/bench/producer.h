@@ -97,7 +97,8 @@ class Producer {
     std::uint32_t in_flight = 0;  // batches
     std::int32_t sent_to = -1;    // the broker that has them
     bool settled = false;         // it has taken all it was sent, and may get several at a time
-    AckedRange acked;             // being coalesced for the ack log
+    bool interrupted = false;  // the batches in flight were sent while it was settled, and one has come back
+    AckedRange acked;          // being coalesced for the ack log
   };
 
   [[nodiscard]] Link* link_of(std::uint32_t partition);

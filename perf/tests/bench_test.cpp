@@ -183,6 +183,21 @@ TEST(Verify, catches_reordering_of_unacknowledged_batches_too) {
   EXPECT_FALSE(report.sound());
 }
 
+TEST(Verify, allows_an_early_batch_only_from_a_reelected_leader) {
+  FakeLog log({10, 10, 10});
+  std::swap(log.batches[1], log.batches[2]);
+  std::swap(log.acked[1].first_sequence, log.acked[2].first_sequence);
+  wire::stamp_base_offset(log.batches[1], 10);
+  wire::stamp_base_offset(log.batches[2], 20);
+  for (auto& batch : log.batches) wire::stamp_leader_epoch(batch, 12);
+  log.acked[1].early = true;
+  EXPECT_EQ(log.verify().reordered, 10u);
+  wire::stamp_leader_epoch(log.batches[0], 10);
+  EXPECT_TRUE(log.verify().sound());
+  log.acked[1].early = false;
+  EXPECT_EQ(log.verify().reordered, 10u);
+}
+
 TEST(Verify, catches_two_acknowledgements_for_one_offset) {
   FakeLog log({10});
   log.acked.push_back(
@@ -197,8 +212,13 @@ TEST(AckLog, reads_back_what_was_written_and_ignores_a_torn_last_line) {
   {
     auto writer = AckLogWriter::open(path, "mine");
     ASSERT_TRUE(writer.has_value());
-    (*writer)->write(
-        {.run_id = 9, .producer = 1, .partition = 2, .base_offset = 30, .first_sequence = 4, .count = 5});
+    (*writer)->write({.run_id = 9,
+                      .producer = 1,
+                      .partition = 2,
+                      .base_offset = 30,
+                      .first_sequence = 4,
+                      .count = 5,
+                      .early = true});
     (*writer)->write(
         {.run_id = 9, .producer = 1, .partition = 0, .base_offset = 7, .first_sequence = 0, .count = 1});
     ASSERT_TRUE((*writer)->flush());
@@ -213,6 +233,8 @@ TEST(AckLog, reads_back_what_was_written_and_ignores_a_torn_last_line) {
   ASSERT_EQ(ranges->size(), 2u);
   EXPECT_EQ((*ranges)[0].partition, 0u);
   EXPECT_EQ((*ranges)[1].end_offset(), 35);
+  EXPECT_FALSE((*ranges)[0].early);
+  EXPECT_TRUE((*ranges)[1].early);
   EXPECT_TRUE(read_ack_logs(paths, "another")->empty());
   ::unlink(path.c_str());
 }

@@ -148,3 +148,28 @@ def the_idempotent_benchmark_writes_each_record_once_while_leaders_move(context:
     report = benchmark_while_leaders_move(context, ["--partitions", "6", "--records", "64000", "--idempotent", "--drain", "120"],
                                           ["--fetch-sessions", "--fetch-max-bytes", "200000"])
     check("read 64000 records" in report and "found 64000 of 64000" in report, report)
+
+
+@test(timeout=300)
+def the_benchmark_verifies_a_pipeline_that_outlasts_the_reelection_of_its_leader(context: Context) -> None:
+    cluster = Cluster(context, tuning=STEADY, groups=1).start()
+    cluster.create_topic("t", 1)
+    bench, acks = str(context.program("esc-bench")), context.dir / "bench.acks"
+    common = ["--bootstrap", cluster.bootstrap, "--topic", "t", "--ack-log", str(acks)]
+    load = ["--rate", "50", "--in-flight", "1000", "--duration", "6", "--warm-up", "0", "--drain", "120"]
+
+    def accepts_a_batch_early() -> bool:
+        cluster.balance()
+        end = cluster.end_offset("t", 0)
+        cluster[3].kill()
+        with subprocess.Popen([bench, "produce", *common, *load], stdout=subprocess.DEVNULL) as producer:
+            eventually(lambda: cluster.end_offset("t", 0) > end + 10, what="the first records")
+            cluster[2].kill()  # node 1 now gets the longest Raft log, so only node 1 can be elected
+            eventually(lambda: cluster[1].groups()[0]["leader_id"] != 1, what="node 1 steps down")
+            cluster[2].start()
+        check_equal(producer.returncode, 0, "exit code of the producer")
+        cluster[3].start()
+        return "early" in acks.read_text()
+    eventually(accepts_a_batch_early, 200)
+    code, out, err = run_to_end(bench, "verify", *common)
+    check_equal(code, 0, out + err)
