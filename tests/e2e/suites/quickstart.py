@@ -85,12 +85,13 @@ def simultaneous_runs_choose_different_ports(context: Context) -> None:
     try:
         for output, running in runs.items():
             wait_for("Producing and consuming", running, output)
-            os.killpg(running.pid, signal.SIGSTOP)  # its nodes keep their ports, because they are in other process groups
+            # Its nodes keep their ports. Only the shell is stopped, because a child that it is just forking can miss the group's SIGCONT.
+            running.send_signal(signal.SIGSTOP)
     finally:
         for running in runs.values():
             if running.poll() is None:
                 os.killpg(running.pid, signal.SIGINT)
-                os.killpg(running.pid, signal.SIGCONT)
+                running.send_signal(signal.SIGCONT)
             running.wait()
     ports = sorted(int(re.findall(r"127\.0\.0\.1:(\d+)", output.read_text())[0]) for output in runs)
     check_equal(ports, [9092, 11092], "the ports of the two first nodes")
