@@ -61,8 +61,9 @@ modules = [
   'base',
   'ring', 'topo', 'obs',
   'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json',
+  'flight',
   'io', 'sim', 'coord',
-  'wal', 'store', 'peer', 'tls', 'client', 'txn', 'dpdk',
+  'wal', 'store', 'peer', 'tls', 'client', 'txn', 'dpdk', 'host',
   'replica',
   'broker', 'ops',
   'shard', 'async', 'oauth',
@@ -105,7 +106,7 @@ subdir('tests')
 # The programs sit at the top of the build directory.
 executable('escd', escd_sources, dependencies: [libraries['app']] + allocator, install: true)
 executable('esctl', esctl_sources,
-           dependencies: [libraries['client'], libraries['json'], libraries['wal'], build_commit, dep_cli11, dep_fmt, dep_re2, threads],
+           dependencies: [libraries['client'], libraries['flight'], libraries['json'], libraries['wal'], build_commit, dep_cli11, dep_fmt, dep_re2, threads],
            override_options: off_data_path, install: true)
 executable('esc-bench', esc_bench_main, dependencies: [esc_bench_library, build_commit, dep_cli11],
            override_options: off_data_path, install: true)

@@ -17,8 +17,9 @@ FLOORS = [
     ["base"],
     ["ring", "topo", "obs"],
     ["raft", "wire", "logfmt", "dedup", "auth", "pki", "json"],
+    ["flight"],
     ["io", "coord"],
-    ["wal", "store", "peer", "tls", "sim", "client", "txn", "dpdk"],
+    ["wal", "store", "peer", "tls", "sim", "client", "txn", "dpdk", "host"],
     ["replica"],
     ["broker", "ops"],
     ["shard", "async", "oauth"],
@@ -75,6 +76,15 @@ MODULE_BANS = {
                "the store, the WAL or the frame ring: use replica::PartitionReader"),
     "app": (re.compile(r"\bRaftGroup::open|<shard::(Shard|Mesh)>\("), "the constructors of a node's cores and replicas: use shard::Node"),
 }
+# (pattern, the only files and directories of the module broker that may contain it, what to do elsewhere)
+BROKER_ACCESS = [
+    (re.compile(r'[/"]broker\.h"|\.\./api/'),
+     ("src/broker/broker.cpp", "src/broker/raft_callbacks.cpp", "src/broker/lifecycle.cpp", "src/broker/api/"),
+     "a component must not include broker.h or a header of api/: pass what it needs to its constructor"),
+    (re.compile(r"\bcomponent_of<"),
+     ("src/broker/broker.cpp", "include/esc/broker/call.h", "src/broker/core/every_core.h"),
+     "component_of() only serves to deliver calls: name the component in the signature of the callback"),
+]
 BANNED_TEXT = [
     (re.compile(r"\b(TODO|FIXME|XXX|HACK)\b"), "an unfinished note: finish it, or open an issue"),
     (re.compile(r"(?<![\w.$}])/(work|home|Users|root)/[A-Za-z]"), "a machine-specific path"),
@@ -177,14 +187,29 @@ def check_purity(path, text, code):
                 yield Finding(path, number, f"banned: {what}")
 
 
+def matching_lines(pattern: re.Pattern[str], text: str, code: str) -> Iterator[int]:
+    """Yields the numbers of the includes and of the lines of code that match."""
+    for number, (line, stripped) in enumerate(zip(text.split("\n"), code.split("\n"), strict=True), 1):
+        if pattern.search(line if INCLUDE.match(line) else stripped):
+            yield number
+
+
 def check_module_bans(path: Path, text: str, code: str) -> Iterator[Finding]:
     module = module_of(path)
     if module not in MODULE_BANS:
         return
     pattern, what = MODULE_BANS[module]
-    for number, (line, stripped) in enumerate(zip(text.split("\n"), code.split("\n"), strict=True), 1):
-        if pattern.search(line if INCLUDE.match(line) else stripped):
-            yield Finding(path, number, f"{module} must not use {what}")
+    for number in matching_lines(pattern, text, code):
+        yield Finding(path, number, f"{module} must not use {what}")
+
+
+def check_broker_access(path: Path, text: str, code: str) -> Iterator[Finding]:
+    if module_of(path) != "broker":
+        return
+    for pattern, allowed, message in BROKER_ACCESS:
+        if not path.as_posix().startswith(allowed):
+            for number in matching_lines(pattern, text, code):
+                yield Finding(path, number, message)
 
 
 def check_awaits(path, code):
@@ -289,6 +314,7 @@ def check_tree(root):
         findings += check_includes(path, text)
         findings += check_purity(path, text, code)
         findings += check_module_bans(path, text, code)
+        findings += check_broker_access(path, text, code)
         findings += check_awaits(path, code)
         if path.parts[0] != "tests":
             findings += check_function_lengths(path, code)

@@ -59,6 +59,16 @@ class PlantedViolations(unittest.TestCase):
         self.write("include/esc/broker/peek.h", "\n".join(["#pragma once", *lines, "auto c = context.log();  // store::ReadOp"]))
         self.assertEqual([line.split(":")[1] for line in self.findings() if "PartitionReader" in line], ["2", "3", "4", "5"])
 
+    def test_components_do_not_reach_the_whole_broker(self) -> None:
+        header = '#pragma once\n#include "esc/broker/broker.h"\n'
+        for allowed in ("src/broker/api/handlers.h", "src/broker/lifecycle.cpp", "include/esc/shard/shard.h"):
+            self.write(allowed, header)
+        self.write("include/esc/broker/request.h", header)
+        self.write("src/broker/fetch/wait.cpp", header + '#include "../api/handlers.h"\nauto& a = component_of<Quotas>(b);\n'
+                                                         '#include "esc/wire/api/fetch.h"\n// "broker.h"\n')
+        self.assertEqual([line.split(": ")[0] for line in self.findings() if "component" in line],
+                         ["include/esc/broker/request.h:2", *(f"src/broker/fetch/wait.cpp:{line}" for line in (2, 3, 4))])
+
     def test_linking_upward(self):
         self.write("src/wal/meson.build", "module_sources = files('wal.cpp')\nmodule_needs = ['replica']\n")
         self.assert_found("src/wal/meson.build", "links replica")

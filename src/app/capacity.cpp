@@ -1,12 +1,25 @@
 #include "capacity.h"
 
-#include <algorithm>
-
 #include "data_directory.h"
 #include "esc/broker/raft_group_sizing.h"
 #include "esc/io/posix_files.h"
+#include "esc/store/resources.h"
+#include "esc/wire/compression.h"
+#include "listener_security.h"
 
 namespace esc::app {
+namespace {
+
+// Memory that is needed in addition to tuning.memory. Each core keeps metadata for its Raft log entries. The
+// process needs memory for its code, its other threads and the catalog.
+constexpr std::uint64_t kCoreBytes = 8 * kMiB;
+constexpr std::uint64_t kProcessBytes = 16 * kMiB;
+// A compression thread keeps one buffer for decompressed records and one for recompression. A handshake
+// thread has only its stack and its allocator cache.
+constexpr std::uint64_t kCompressionThreadBytes = 2 * wire::PlainRecords::kBytesMax;
+constexpr std::uint64_t kHandshakeThreadBytes = kMiB;
+
+}  // namespace
 
 std::uint32_t expected_raft_groups(const Config& config, std::uint32_t cores) {
   if (!config.data_dir.empty()) {
@@ -28,44 +41,20 @@ std::vector<topo::UnusedPart> unused_capacity(const Config& config, const topo::
        .recommended_max = config.cluster.configured() ? broker::kRaftGroupsRecommendedMax : topo::kCoresMax});
 }
 
-Finding evaluate_unused(const topo::UnusedPart& part) {
-  if (part.by_design) return {.subject = "unused CPUs", .event = "", .says = part.cause + "; " + part.fix};
-  return {.grade = Grade::advice, .subject = "unused CPUs", .event = "", .says = part.cause, .fix = part.fix};
-}
-
-Finding evaluate_disk(const topo::MemberDisk& disk, bool holds_wal) {
-  Finding finding{.subject = holds_wal ? "WAL disk" : "data disk", .event = "", .says = disk.name};
-  if (!disk.stack.empty()) finding.says += " in " + disk.stack;
-  switch (disk.cache) {
-    case topo::WriteCache::unknown: finding.says += " does not report its write cache"; break;
-    case topo::WriteCache::write_through: finding.says += " reports no volatile write cache"; break;
-    case topo::WriteCache::with_fua:
-      finding.says += " has a volatile write cache and supports FUA (Force Unit Access)";
-      break;
-    case topo::WriteCache::without_fua:
-      finding.says += " has a volatile write cache and no FUA (Force Unit Access)";
-      break;
-  }
-  if (!holds_wal || disk.cache != topo::WriteCache::without_fua) return finding;
-  finding.grade = Grade::advice;
-  finding.says +=
-      ", so each WAL write waits for a separate cache flush; records are safe, but latency is higher";
-  finding.fix =
-      "put wal_dir on a disk with power-loss protection or FUA; do not change queue/write_cache in sysfs, "
-      "which stops the flushes but leaves the cache volatile";
-  return finding;
-}
-
-std::vector<Finding> check_disks(const Config& config) {
-  const auto wal = topo::disks_of_directory("", config.wal_dir.empty() ? config.data_dir : config.wal_dir);
-  std::vector<Finding> findings;
-  findings.reserve(wal.size());
-  for (const topo::MemberDisk& disk : wal) findings.push_back(evaluate_disk(disk, true));
-  for (const topo::MemberDisk& disk : topo::disks_of_directory("", config.data_dir)) {
-    if (std::ranges::find(wal, disk.name, &topo::MemberDisk::name) == wal.end())
-      findings.push_back(evaluate_disk(disk, false));
-  }
-  return findings;
+host::Requirements requirements_of(const Config& config, const topo::Plan& plan) {
+  const auto cores = static_cast<std::uint32_t>(plan.cores.size());
+  const MemoryTuning& memory = config.tuning.memory;
+  const std::uint64_t of_core = memory.frame_arena_bytes + memory.receive_bytes() + memory.request_bytes +
+                                memory.fetch_bytes + kCoreBytes;
+  const std::uint64_t of_pools =
+      kCompressionThreadBytes + (tls_listeners(config).empty() ? 0 : kHandshakeThreadBytes);
+  return {.cores = cores,
+          .raft_groups = expected_raft_groups(config, cores),
+          .wal_bytes_per_raft_group = config.tuning.wal.bytes_max,
+          .connections_per_core = config.tuning.limits.connections_max,
+          .files_per_core = store::ResourceLimits().open_files_max,
+          .locked_bytes = cores * memory.frame_arena_bytes,
+          .memory_bytes = kProcessBytes + cores * of_core + plan.side_threads * of_pools};
 }
 
 }  // namespace esc::app

@@ -1,13 +1,11 @@
-// Reports the CPUs and disks that limit a node's performance, for `--print-plan` and `doctor`.
+// Computes the resources that a configuration needs, and those that it leaves unused.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "esc/app/config.h"
-#include "esc/topo/disks.h"
+#include "esc/host/requirements.h"
 #include "esc/topo/unused.h"
-#include "requirements.h"
 
 namespace esc::app {
 
@@ -19,10 +17,7 @@ namespace esc::app {
 [[nodiscard]] std::vector<topo::UnusedPart> unused_capacity(const Config& config,
                                                             const topo::Topology& topology,
                                                             const topo::Plan& plan);
-[[nodiscard]] Finding evaluate_unused(const topo::UnusedPart& part);
 
-// Returns a finding for each disk below data_dir and wal_dir.
-[[nodiscard]] std::vector<Finding> check_disks(const Config& config);
-[[nodiscard]] Finding evaluate_disk(const topo::MemberDisk& disk, bool holds_wal);
+[[nodiscard]] host::Requirements requirements_of(const Config& config, const topo::Plan& plan);
 
 }  // namespace esc::app

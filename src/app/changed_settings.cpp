@@ -61,8 +61,9 @@ Result<std::vector<ChangedSetting>> ask_at(const std::string& address, const Con
   for (const auto& setting : results[0].configs) {
     const std::string_view key = broker::file_key_of(setting.name);
     if (setting.config_source > kChangedMax || key.empty() || !setting.value) continue;
-    changed.push_back(
-        {.key = std::string(key), .name = std::string(setting.name), .value = std::string(*setting.value)});
+    changed.push_back({.key = std::string(key),
+                       .name = std::string(setting.name),
+                       .value = broker::file_value_of(setting.name, *setting.value)});
   }
   return changed;
 }

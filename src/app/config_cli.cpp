@@ -6,6 +6,7 @@
 #include "config_key.h"
 #include "esc/app/build_info.h"
 #include "esc/app/config.h"
+#include "esc/host/setting.h"
 
 namespace esc::app {
 namespace {
@@ -18,6 +19,7 @@ constexpr const char* kFooter = R"(Examples:
   escd --config /etc/escd/escd.toml --check-config
   escd --data /var/lib/escd --profile latency --print-plan
   escd doctor --config /etc/escd/escd.toml
+  escd tune plan
 
 Exit status: 0 success, 1 failure, 2 usage or configuration error.
 Precedence: defaults < profile < file < command line. See escd(8) and escd.toml(5).)";
@@ -58,7 +60,44 @@ struct Parsed {
   std::string force_cluster;
   std::vector<std::string> settings;
   std::string values[std::size(kShorthands)];
+  TuneArguments tune;
 };
+
+constexpr const char* kTuneFooter = R"(
+The options of escd, such as --config, --data and --profile, describe the node.
+The default is the configuration of the last apply, or /etc/escd/escd.toml.
+Exit status: 0 success, 1 failure, 2 usage error, 10 drift. See escd(8).)";
+
+void declare_tune(CLI::App& app, Parsed& parsed) {
+  CLI::App* const tune = app.add_subcommand("tune", "Tune this host for escd, or undo the tuning");
+  tune->fallthrough()->require_subcommand(0, 1)->footer(kTuneFooter);
+  const auto add = [&](const char* name, const char* help) {
+    CLI::App* const command = tune->add_subcommand(name, help);
+    command->callback([&parsed, name] { parsed.tune.command = name; });
+    command->add_flag_callback("--json", [&parsed] { parsed.output = "json"; }, "Print JSON");
+    command->add_option("--root", parsed.tune.root, "Use the copy of /sys, /proc and /etc below DIR")
+        ->type_name("DIR")
+        ->check(CLI::Validator(CLI::ExistingDirectory).description(""));
+    return command;
+  };
+  CLI::App* const plan = add("plan", "List the settings and their wanted values; changes nothing");
+  CLI::App* const apply = add("apply", "Journal the old values, and change the settings");
+  CLI::App* const verify = add("verify", "Measure the effect of each group of applied settings");
+  add("undo", "Restore the old values");
+  add("status", "Report the settings that differ from the plan");
+  const std::vector<std::string> groups(host::kSettingGroups.begin(), host::kSettingGroups.end());
+  for (CLI::App* const command : {plan, apply, verify}) {
+    command->add_option("--without", parsed.tune.without, "Leave a group of settings out; may be repeated")
+        ->type_name("GROUP")
+        ->delimiter(',')
+        ->check(CLI::IsMember(groups));
+    if (command != verify)
+      command->add_flag("--boot", parsed.tune.boot, "Include the kernel parameters, which need a reboot");
+  }
+  apply->add_flag("--repeat", parsed.tune.repeat, "Use the options of the last apply")
+      ->excludes("--without")
+      ->excludes("--boot");
+}
 
 void declare(CLI::App& app, Parsed& parsed) {
   app.set_version_flag("--version", version_line("escd"), "Print the version and exit");
@@ -96,7 +135,8 @@ void declare(CLI::App& app, Parsed& parsed) {
           "\n"
           "Exit status: 0 ready, 1 escd cannot run, 10 a risk was found. The options are the same as for "
           "escd.");
-  app.add_option("--output", parsed.output, "Output format of --print-plan and doctor: table, json")
+  declare_tune(app, parsed);
+  app.add_option("--output", parsed.output, "Output format of --print-plan, doctor and tune: table, json")
       ->type_name("FORMAT")
       ->check(CLI::IsMember({"table", "json"}));
 }
@@ -129,6 +169,15 @@ std::expected<CommandLine, CommandLineExit> parse_command_line(int argc, const c
   if (parsed.print_config) command.action = Action::print_config;
   if (app.got_subcommand("doctor")) command.action = Action::doctor;
   if (app.count("--force-sole-voter") > 0) command.action = Action::force_sole_voter;
+  if (app.got_subcommand("tune")) {
+    if (command.action != Action::run)
+      return std::unexpected(
+          usage_error("tune cannot be combined with another action; for a preview, run escd tune plan"));
+    if (parsed.tune.command.empty())
+      return std::unexpected(usage_error("tune needs a command: plan, apply, verify, undo or status"));
+    command.action = Action::tune;
+    command.tune = parsed.tune;
+  }
   command.sources.only_shown = parsed.print_plan || parsed.print_config || command.action == Action::doctor;
   command.confirmed_cluster = parsed.force_cluster;
   command.json = parsed.output == "json";

@@ -350,6 +350,9 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(text(ESC_KEY(node.cluster_id),
                       "Expected cluster id. The node rejects a data directory that has a different id. If "
                       "empty, the node accepts the stored id."));
+  keys.push_back(duration(ESC_KEY(node.latency_budget_us), kMicrosecond, 0, 60'000'000,
+                          "Time inside this node that 99 % of its produce requests should not exceed. The "
+                          "node only monitors this budget. 0 means no budget."));
   keys.push_back(text(ESC_KEY(cluster.id),
                       "Name of the cluster. Use the same value on all nodes. For a single node, leave all "
                       "keys of [cluster] empty."));

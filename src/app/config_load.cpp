@@ -117,12 +117,13 @@ Status read_secret(const std::string& file, const std::string& key, std::string&
 }
 
 // Derives the defaults that depend on [cluster], and reads the secret files.
-Status complete_cluster(Config& config) {
+Status complete_cluster(Config& config, bool with_secrets) {
   ClusterConfig& cluster = config.cluster;
   if (!cluster.configured()) return {};
   if (const ClusterNode* own = cluster.find(config.node.id); own != nullptr && !config.kafka.listen_is_set) {
     config.kafka.listen = own->kafka;
   }
+  if (!with_secrets) return {};
   if (!cluster.secret_file.empty() && !cluster.secret.empty()) {
     return fail(Errc::invalid_argument,
                 "cluster.secret and cluster.secret_file are both set: remove one of them");
@@ -162,7 +163,9 @@ Result<Config> load_config(const ConfigSources& sources) {
   }
   config.profile = profile;
   if (config.wal_dir.empty()) config.wal_dir = config.data_dir;
-  if (auto status = complete_cluster(config); !status) return std::unexpected(status.error());
+  if (auto status = complete_cluster(config, !sources.only_for_tuning); !status)
+    return std::unexpected(status.error());
+  if (sources.only_for_tuning) return config;
   // Printing the defaults does not require a data directory.
   const bool without_data = sources.only_shown && config.data_dir.empty();
   if (without_data) config.data_dir = "/";

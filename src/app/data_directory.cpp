@@ -227,7 +227,8 @@ Status DataDirectory::check(const Config& config) {
 }
 
 bool DataDirectory::is_in_use(const Config& config) {
-  const int file = ::open((config.data_dir + "/lock").c_str(), O_RDONLY | O_CLOEXEC);
+  const int file =
+      ::open((config.data_dir + "/lock").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
   if (file < 0) return false;
   const bool locked = ::flock(file, LOCK_SH | LOCK_NB) != 0;
   ::close(file);

@@ -6,9 +6,9 @@
 
 #include "esc/base/text.h"
 #include "esc/dpdk/ports.h"
+#include "esc/host/finding.h"
 #include "esc/io/uring_loop.h"
 #include "own_address.h"
-#include "requirements.h"
 
 namespace esc::app {
 namespace {
@@ -219,7 +219,7 @@ io::Ports open_datagram_path(const Config& config, const topo::Plan& placement, 
   std::vector<std::string> warnings;
   Result<io::Ports> ports = open_ports(plan, placement, warnings);
   if (!ports) {
-    const auto [cause, fix] = cause_and_fix(ports.error().message);
+    const auto [cause, fix] = host::cause_and_fix(ports.error().message);
     log.warn("no_lane",
              {{"lane", to_string(config.tuning.net.datagram_path)}, {"cause", cause}, {"fix", fix}});
     return {};

@@ -13,6 +13,7 @@
 #include "esc/topo/placement.h"
 #include "forced_start.h"
 #include "preflight.h"
+#include "tune.h"
 
 namespace {
 
@@ -41,6 +42,7 @@ int run(int argc, char** argv) {
     print(command.error().code == 0 ? stdout : stderr, command.error().text);
     return command.error().code;
   }
+  if (command->action == app::Action::tune) return app::run_tune(*command);
   const auto config = app::load_config(command->sources);
   if (!config) {
     print(stderr, "escd: " + config.error().message);

@@ -8,11 +8,12 @@
 #include "authentication.h"
 #include "config_key.h"
 #include "datagram_path.h"
-#include "descriptors.h"
 #include "esc/auth/user_group.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/setting_aliases.h"
+#include "esc/host/descriptors.h"
 #include "esc/logfmt/frame.h"
+#include "esc/store/resources.h"
 #include "http_access.h"
 #include "listening.h"
 #include "own_address.h"
@@ -186,6 +187,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   broker.connection_bytes_max = tuning.limits.connection_bytes_max;
   broker.leader_timeout =
       std::max(broker.leader_timeout, 2 * Nanos{tuning.raft.election_max_ms} * kMillisecond);
+  broker.latency_budget = config.node.latency_budget_us * kMicrosecond;
   broker.connection_idle = tuning.limits.connection_idle_ms * kMillisecond;
   broker.fetch_session_bytes = tuning.limits.fetch_session_bytes;
   broker.topics_max = tuning.limits.topics_max;
@@ -219,8 +221,9 @@ obs::LoggerOptions logger_options(const Config& config, int fd, obs::RecentLog& 
 io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::uint32_t core,
                              std::uint64_t descriptors, obs::Scope& metrics) {
   io::LoopOptions options;
-  options.connections_max = connections_of_core(descriptors, static_cast<std::uint32_t>(plan.cores.size()),
-                                                config.tuning.limits.connections_max);
+  options.connections_max =
+      host::connections_of_core(descriptors, static_cast<std::uint32_t>(plan.cores.size()),
+                                store::ResourceLimits().open_files_max, config.tuning.limits.connections_max);
   options.receive_buffers = config.tuning.memory.receive_buffer_count;
   options.receive_buffer_bytes = config.tuning.memory.receive_buffer_bytes;
   options.spin_yield = plan.idle != topo::IdleStrategy::park;

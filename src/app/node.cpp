@@ -79,7 +79,9 @@ void Node::start_cores() {
       const std::string name = "esc-core" + std::to_string(core);
       ::pthread_setname_np(::pthread_self(), name.c_str());
       use_own_arena();
-      parts_.node->shards()[core]->run();
+      shard::Shard& shard = *parts_.node->shards()[core];
+      parts_.recorder->watch_this_thread(shard.core(), shard.options().cpu);
+      shard.run();
     });
   }
 }
@@ -267,6 +269,7 @@ int Node::run(const topo::Topology& topology) {
     log_.error("cannot_start", {{"cause", status.error().message}});
     return 1;
   }
+  parts_.monitor_host(topology);
   start_cores();
   supervise();
   return finish();

@@ -71,4 +71,25 @@ std::string NodeInspector::document(std::int32_t section, std::span<const std::i
   return sources_.history == nullptr ? "{}" : monitor::history_document(*sources_.history, nodes);
 }
 
+bool NodeInspector::reserve_report() const {
+  constexpr std::uint32_t kPendingReportsMax = 8;
+  if (pending_reports_.fetch_add(1) < kPendingReportsMax) return true;
+  --pending_reports_;
+  return false;
+}
+
+flight::Report NodeInspector::slow_requests(const flight::Query& query) const {
+  flight::Report report = sources_.recorder.report(query);
+  --pending_reports_;
+  return report;
+}
+
+std::vector<flight::BudgetUse> NodeInspector::budgets() const {
+  return sources_.recorder.budgets();
+}
+
+void NodeInspector::set_budgets(std::vector<flight::BudgetUse> budgets) const {
+  sources_.recorder.set_budgets(std::move(budgets));
+}
+
 }  // namespace esc::app

@@ -8,14 +8,15 @@
 
 #include "authentication.h"
 #include "datagram_path.h"
-#include "descriptors.h"
 #include "esc/app/build_info.h"
 #include "esc/base/wall_clock.h"
+#include "esc/host/descriptors.h"
 #include "esc/http/site.h"
 #include "http_access.h"
 #include "module_options.h"
 #include "own_address.h"
 #include "thread_memory.h"
+#include "tuning_target.h"
 
 namespace esc::app {
 namespace {
@@ -95,12 +96,21 @@ Status NodeParts::start_monitoring(const NodeIdentity& identity) {
                                       .data_directory = config.data_dir,
                                       .log_directory = config.wal_dir},
                                      [this] { return state.load(std::memory_order_relaxed); });
+  recorder.emplace(flight::RecorderOptions{.node = config.node.id,
+                                           .cores = static_cast<std::uint32_t>(plan.cores.size()),
+                                           .directory = config.data_dir + "/flight",
+                                           .prepare_thread =
+                                               [this](const char* name) {
+                                                 prepare_housekeeping_thread(name, plan.housekeeping_cpus);
+                                               }},
+                   log, registry.scope({{"cluster", identity.cluster_id}}));
   const auto history = config.admin.listen ? open_history() : nullptr;
   if (Status status = start_admin(identity, pages, history); !status) return status;
   const bool has_console = config.admin.listen && http_access(config).read;
   inspector.emplace(NodeInspector::Sources{
       .plan = plan,
       .log = recent_log,
+      .recorder = *recorder,
       .metrics_page = std::ranges::find(pages, ops::kMetricsPath, &ops::HttpPage::path)->make,
       .history = history,
       .cgroup_memory_bytes = cgroup_memory_bytes,
@@ -155,7 +165,7 @@ Status NodeParts::start_admin(const NodeIdentity& identity, const std::vector<op
 
 Status NodeParts::create_cores(const NodeIdentity& identity) {
   const auto cores = static_cast<std::uint32_t>(plan.cores.size());
-  const std::uint64_t descriptors = raise_descriptor_limit();
+  const std::uint64_t descriptors = host::raise_descriptor_limit();
   const std::vector<replica::User> users = node_users(secret, config.cluster.previous_secret);
   node = std::make_unique<shard::Node>(control, files, cores, kMeshCapacity);
   ports = open_datagram_path(config, plan, log);
@@ -163,12 +173,14 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     obs::Scope& metrics = registry.scope({{"cluster", identity.cluster_id}, {"core", std::to_string(core)}});
     io::LoopOptions of_loop = loop_options(config, plan, core, descriptors, metrics);
     if (core < ports.size()) of_loop.port = ports[core].get();
+    of_loop.recorder = &recorder->core(CoreId(core));
     auto loop = io::UringLoop::create(of_loop);
     if (!loop) return std::unexpected(std::move(loop.error()));
     loops.push_back(std::move(*loop));
     const std::string name = "core" + std::to_string(core);
     shard::ShardOptions options = shard_options(config, identity, plan, core);
     options.group.datagram_path.port = of_loop.port;
+    options.group.recorder = options.broker.recorder = of_loop.recorder;
     options.broker.connections_max = of_loop.connections_max;
     if (core == 0) options.broker.http_usage = http_usage.get();
     options.broker.inspector = &*inspector;
@@ -258,6 +270,12 @@ Status NodeParts::open() {
   if (Status status = start_issuers(identity); !status) return status;
   if (Status status = start_monitoring(identity); !status) return status;
   return create_cores(identity);
+}
+
+void NodeParts::monitor_host(const topo::Topology& topology) {
+  drift_monitor.emplace(tuning_target(config, topology, plan),
+                        registry.scope({{"cluster", directory->identity().cluster_id}}), log,
+                        [this] { prepare_housekeeping_thread("esc-host", plan.housekeeping_cpus); });
 }
 
 void NodeParts::log_ready(std::uint32_t port) const {

@@ -1,8 +1,8 @@
 // The components of a node, constructed from its configuration. The caller runs the shards: `node.cpp` gives
 // each one a thread, and a test steps them itself.
 //
-// Threading: the main thread. open() starts the threads for HTTP, the token issuers and side calls, and the
-// destructor ends them.
+// Threading: the main thread. open() starts the threads for HTTP, the token issuers, the flight recorder and
+// side calls, and the destructor ends them.
 #pragma once
 
 #include <atomic>
@@ -13,7 +13,9 @@
 #include <vector>
 
 #include "data_directory.h"
+#include "drift_monitor.h"
 #include "esc/app/config.h"
+#include "esc/flight/recorder.h"
 #include "esc/io/ports.h"
 #include "esc/io/posix_files.h"
 #include "esc/io/uring_loop.h"
@@ -44,6 +46,8 @@ struct NodeParts {
 
   // Locks the data directory and constructs every component. Fails if the node cannot start.
   [[nodiscard]] Status open();
+  // Starts to report drift of the host tuning. Requires open().
+  void monitor_host(const topo::Topology& topology);
   // Writes the log line `ready`. `port` is that of kafka.listen.
   void log_ready(std::uint32_t port) const;
   // Destroys the shards and their loops. Requires that the shards have stopped.
@@ -64,14 +68,16 @@ struct NodeParts {
   std::optional<ListenerCertificates> certificates;  // set by open()
   std::optional<oauth::Issuers> issuers;             // set by open()
   std::atomic<ops::NodeState> state{ops::NodeState::starting};
-  std::optional<NodeInspector> inspector;  // set by open()
-  io::Ports ports;                         // the ports of the datagram path
+  std::optional<flight::Recorder> recorder;  // set by open()
+  std::optional<NodeInspector> inspector;    // set by open()
+  io::Ports ports;                           // the ports of the datagram path
   std::vector<std::unique_ptr<io::UringLoop>> loops;
   std::unique_ptr<shard::Node> node;                   // set by open()
   std::unique_ptr<shard::SideThreadPool> side_thread;  // uses the shards' memory, so it is destroyed first
   std::unique_ptr<shard::SideThreadPool> handshake_thread;
   std::unique_ptr<shard::SideThreadPool> link_thread;
   std::unique_ptr<shard::SideThreadPool> file_thread;
+  std::optional<DriftMonitor> drift_monitor;
   std::unique_ptr<ops::HttpServer> admin;  // reads registry and state
 
  private:

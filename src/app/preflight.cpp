@@ -13,6 +13,7 @@
 #include <set>
 #include <tuple>
 
+#include "capacity.h"
 #include "data_directory.h"
 #include "esc/base/wall_clock.h"
 #include "esc/io/posix_files.h"
@@ -84,7 +85,8 @@ class FileIdentity {
 std::vector<Finding> check_start(const Config& config, const topo::Topology& topology,
                                  const topo::Plan& plan) {
   std::vector<Finding> findings =
-      evaluate_machine(config, plan, read_machine(config, topology.memory_bytes_max));
+      host::evaluate_machine(requirements_of(config, plan),
+                             host::read_machine(config.data_dir, config.wal_dir, topology.memory_bytes_max));
   const bool has_directories =
       !config.data_dir.empty() && std::ranges::none_of(findings, [](const Finding& each) {
         return each.grade == Grade::failure && each.subject.ends_with("_dir");

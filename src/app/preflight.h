@@ -6,10 +6,13 @@
 #include <vector>
 
 #include "esc/app/config.h"
+#include "esc/host/finding.h"
 #include "esc/topo/placement.h"
-#include "requirements.h"
 
 namespace esc::app {
+
+using host::Finding;
+using host::Grade;
 
 // Finding::event of a failure that may end when DNS has caught up.
 inline constexpr std::string_view kWaitsForName = "waiting_for_own_name";

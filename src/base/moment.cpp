@@ -138,7 +138,11 @@ std::string plain_setting(std::string_view key, std::string_view value) {
   const auto number = key.ends_with(".ms")      ? parse_short_duration(value)
                       : key.ends_with(".bytes") ? parse_short_size(value)
                                                 : std::nullopt;
-  return number ? std::to_string(*number) : std::string(value);
+  if (number) return std::to_string(*number);
+  if (!key.ends_with(".budget.ms")) return std::string(value);
+  const auto microseconds = value.ends_with("ms") ? parse_milliseconds(value.substr(0, value.size() - 2))
+                                                  : parse_duration(value, kMicrosecond);
+  return microseconds ? format_milliseconds(*microseconds) : std::string(value);
 }
 
 std::string duration_text(std::int64_t milliseconds) {

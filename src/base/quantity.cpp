@@ -114,6 +114,19 @@ std::optional<std::int64_t> parse_duration(std::string_view text, std::int64_t u
   return std::nullopt;
 }
 
+std::optional<std::int64_t> parse_milliseconds(std::string_view text) {
+  const std::size_t point = std::min(text.find('.'), text.size());
+  const std::string_view fraction = text.substr(std::min(point + 1, text.size()));
+  if (text.contains('-') || point + fraction.size() == 0 || fraction.size() > 3) return std::nullopt;
+  return parse_integer(std::string(text.substr(0, point)).append(fraction).append(3 - fraction.size(), '0'));
+}
+
+std::string format_milliseconds(std::int64_t microseconds) {
+  std::string fraction = std::to_string(1000 + microseconds % 1000).substr(1);
+  fraction.erase(fraction.find_last_not_of('0') + 1);
+  return std::to_string(microseconds / 1000).append(fraction.empty() ? "" : ".").append(fraction);
+}
+
 std::string format_size(std::int64_t bytes) {
   for (const Unit& unit : kSizes) {
     // Decimal units would turn 1000 into "1kB"; operators of storage think in powers of two.

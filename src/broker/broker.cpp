@@ -4,6 +4,7 @@
 #include "admin/canaries.h"
 #include "admin/controller.h"
 #include "admin/metadata_receiver.h"
+#include "api/handlers.h"
 #include "cluster/catalog_waiters.h"
 #include "cluster/leader_hints.h"
 #include "cluster/limit_survey.h"
@@ -13,7 +14,6 @@
 #include "fetch/fetch_session.h"
 #include "groups/coordinators.h"
 #include "groups/group_metrics.h"
-#include "handlers.h"
 #include "produce/produce_queue.h"
 #include "produce/producer_ids.h"
 #include "produce/record_reader.h"
@@ -24,22 +24,59 @@
 
 namespace esc::broker {
 
+// The components that the callback of a call may name (call.h). The link fails if a callback names another
+// one.
+#define ESC_COMPONENT(Component, expression) \
+  template <>                                \
+  struct Broker::Find<Component> {           \
+    static Component& in(Broker& broker) {   \
+      return expression;                     \
+    }                                        \
+  };                                         \
+  template Component& component_of<Component>(Broker&)
+
+template <class Component>
+Component& component_of(Broker& broker) {
+  return Broker::Find<Component>::in(broker);
+}
+
+ESC_COMPONENT(Broker, broker);
+ESC_COMPONENT(CoreContext, broker.context_);
+ESC_COMPONENT(AdminQueue, broker.controller_->queue());
+ESC_COMPONENT(AdminRelay, broker.controller_->relay());
+ESC_COMPONENT(NodeAdmin, broker.controller_->node_admin());
+ESC_COMPONENT(Upgrade, broker.controller_->upgrade());
+ESC_COMPONENT(ConnectionMover, broker.clients_->mover());
+ESC_COMPONENT(AuditTopic, *broker.audit_topic_);
+ESC_COMPONENT(Canaries, *broker.canaries_);
+ESC_COMPONENT(CatalogWaiters, *broker.catalog_waiters_);
+ESC_COMPONENT(Clients, *broker.clients_);
+ESC_COMPONENT(Controller, *broker.controller_);
+ESC_COMPONENT(Coordinators, *broker.coordinators_);
+ESC_COMPONENT(Fetches, *broker.fetches_);
+ESC_COMPONENT(MetadataReceiver, *broker.metadata_receiver_);
+ESC_COMPONENT(ProduceQueue, *broker.produce_queue_);
+ESC_COMPONENT(ProducerIds, *broker.producer_ids_);
+ESC_COMPONENT(QuorumStatus, *broker.quorum_status_);
+ESC_COMPONENT(Quotas, *broker.quotas_);
+ESC_COMPONENT(RecordReader, *broker.record_reader_);
+ESC_COMPONENT(Transactions, *broker.transactions_);
+#undef ESC_COMPONENT
+
 Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const BrokerOptions& options,
                Router& router)
     : context_(env, log, metrics, options, router),
-      request_manager_(context_, *this, &handle_request),
-      clients_(std::make_unique<Clients>(*this)),
-      authenticator_(std::make_unique<Authenticator>(context_)),
       quotas_(std::make_unique<Quotas>(context_)),
+      request_manager_(context_, *quotas_, *this, &handle_request),
+      authenticator_(std::make_unique<Authenticator>(context_)),
       controller_(std::make_unique<Controller>(context_)),
-      metadata_receiver_(std::make_unique<MetadataReceiver>(context_, *clients_)),
       coordinators_(std::make_unique<Coordinators>(context_)),
       transactions_(std::make_unique<Transactions>(context_, *coordinators_, metrics)),
-      catalog_waiters_(std::make_unique<CatalogWaiters>(context_, request_manager_)),
+      catalog_waiters_(std::make_unique<CatalogWaiters>(context_, request_manager_, &run_handler)),
       leader_hints_(std::make_unique<LeaderHints>(context_, request_manager_)),
       canaries_(std::make_unique<Canaries>(context_)),
-      produce_queue_(std::make_unique<ProduceQueue>(context_)),
-      ended_waits_(std::make_unique<EndedWaits>()),
+      produce_queue_(std::make_unique<ProduceQueue>(context_, request_manager_)),
+      fetches_(std::make_unique<Fetches>(context_, request_manager_.response_pool())),
       producer_ids_(std::make_unique<ProducerIds>(context_)),
       quorum_status_(std::make_unique<QuorumStatus>(context_)),
       record_reader_(std::make_unique<RecordReader>(context_)),
@@ -47,8 +84,13 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       group_metrics_(std::make_unique<GroupMetrics>(context_, *coordinators_, *replica_watch_,
                                                     request_manager_.response_pool(), metrics)),
       fetch_sessions_(std::make_unique<FetchSessions>(context_, metrics)),
+      produce_path_(std::make_unique<ProducePath>(
+          ProducePath{context_, request_manager_, *quotas_, *record_reader_, *leader_hints_})),
+      clients_(std::make_unique<Clients>(ConnectionServices{context_, request_manager_, *authenticator_,
+                                                            *quotas_, *fetch_sessions_, *produce_path_})),
+      metadata_receiver_(std::make_unique<MetadataReceiver>(context_, *clients_)),
       audit_topic_(std::make_unique<AuditTopic>(context_)),
-      limit_survey_(std::make_unique<LimitSurvey>(*this)) {}
+      limit_survey_(std::make_unique<LimitSurvey>(context_, *clients_, *coordinators_, *transactions_)) {}
 
 Broker::~Broker() = default;
 
@@ -84,7 +126,7 @@ std::uint32_t Broker::do_work(Nanos now) {
   group_metrics_->do_work(now);
   replica_watch_->do_work(now);
   limit_survey_->do_work(now);
-  work += ended_waits_->do_work(context_.router());
+  work += fetches_->do_work();
   clients_->close_outdated_sessions();  // before requests that waited for the catalog resume
   work += catalog_waiters_->do_work(now) + produce_queue_->do_work() + leader_hints_->do_work(now);
   work += request_manager_.do_work(now);

@@ -2,7 +2,9 @@
 
 #include "admin/controller.h"
 #include "cluster/leader_hints.h"
+#include "cluster/redirect.h"
 #include "core/every_core.h"
+#include "esc/broker/broker.h"
 #include "requests/clients.h"
 
 namespace esc::broker {
@@ -26,8 +28,8 @@ bool drained(Broker& broker, Nanos now) {
 }
 
 void announce_port(Broker& broker, std::uint16_t port) {
-  notify_every_core(broker.context().router(), [port](Broker& target) {
-    if (target.context().options().advertised_port == 0) target.context().set_advertised_port(port);
+  notify_every_core(broker.context().router(), [port](CoreContext& target) {
+    if (target.options().advertised_port == 0) target.set_advertised_port(port);
   });
 }
 
@@ -60,6 +62,11 @@ void start_controller(Broker& broker) {
 
 const replica::Catalog& committed_catalog(Broker& broker) {
   return broker.controller().catalog();
+}
+
+bool serves(const Broker& broker) {
+  const ClusterView& cluster = broker.context().cluster();
+  return cluster.current() && knows_a_leader(cluster);
 }
 
 std::optional<bool> has_users(const Broker& broker) {

@@ -161,7 +161,7 @@ void Broker::announce_leader(RaftGroupId group, NodeId leader, Term term) {
   view.leader = leader;
   view.term = term;
   notify_every_core(context_.router(),
-                    [group, view](Broker& target) { target.context().cluster().set_group(group, view); });
+                    [group, view](CoreContext& target) { target.cluster().set_group(group, view); });
 }
 
 }  // namespace esc::broker

@@ -102,6 +102,10 @@ Task<HandlerResult> api_new_topic_settings(Call& call);
 // api_nodes.cpp
 Task<HandlerResult> api_node(Call& call);
 
+// api_latency.cpp
+Task<HandlerResult> api_slow_requests(Call& call);
+Task<HandlerResult> api_latency_budgets(Call& call);
+
 // api_quotas.cpp
 Task<HandlerResult> api_quotas(Call& call);
 Task<HandlerResult> api_replace_quotas(Call& call);

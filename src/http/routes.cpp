@@ -47,6 +47,8 @@ constexpr Route kRoutes[] = {
     {"GET",    "/api/topics/*/settings",                                                   reads,   api_topic_settings},
     {"GET",    "/api/attention",                                                           reads,   api_attention},
     {"GET",    "/api/history",                                                             reads,   api_history},
+    {"GET",    "/api/slow-requests",                                                       reads,   api_slow_requests},
+    {"GET",    "/api/latency-budgets",                                                     reads,   api_latency_budgets},
     {"GET",    "/api/topics/*/events",                                                     reads,   api_topic_events},
     {"POST",   "/api/topics/*/events",                                                     reads,   api_topic_events},
     {"GET",    "/api/topics/*/transactions",                                               reads,   api_topic_transactions},

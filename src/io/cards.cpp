@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "descriptor.h"
+#include "esc/io/descriptor.h"
 #include "esc/io/ports.h"
 #include "socket.h"
 

@@ -10,6 +10,7 @@
 
 #include "esc/base/assert.h"
 #include "esc/base/units.h"
+#include "esc/flight/core_recorder.h"
 #include "esc/obs/histogram.h"
 #include "open_flags.h"
 #include "tag.h"
@@ -41,6 +42,11 @@ bool restarts_after_eintr(const DiskOp& op) {
 
 bool is_wal_write(const DiskOp& op) {
   return op.kind == DiskOp::Kind::write && op.file.durable;
+}
+
+flight::Event event_of(const DiskOp& op) {
+  if (op.kind == DiskOp::Kind::punch || op.kind == DiskOp::Kind::remove) return flight::Event::file_removal;
+  return is_durable_work(op.kind) && !is_wal_write(op) ? flight::Event::file_writes : flight::Event::none;
 }
 
 Nanos monotonic_now() {
@@ -92,6 +98,7 @@ void DiskEngine::issue(DiskOp& op) {
   ++in_kernel_;
   if (is_durable_work(op.kind)) ++writes_in_kernel_;
   if (is_wal_write(op)) direct_writes_.push_back({&op, monotonic_now()});
+  if (recorder_ != nullptr && event_of(op) != flight::Event::none) recorder_->begin(event_of(op));
   prepare(op);
 }
 
@@ -310,6 +317,7 @@ Nanos DiskEngine::oldest_direct_write() const {
 
 void DiskEngine::finish(DiskOp& op, int os_error) {
   if (is_wal_write(op)) end_direct_write(op);
+  if (recorder_ != nullptr && event_of(op) != flight::Event::none) recorder_->end(event_of(op));
   ESC_ASSERT(in_kernel_ > 0);
   --in_kernel_;
   if (is_durable_work(op.kind)) {

@@ -17,6 +17,7 @@ class DiskEngine {
       : ring_(ring),
         in_kernel_max_(options.disk_ops_max),
         direct_write_times_(options.direct_write_times),
+        recorder_(options.recorder),
         stats_(stats) {
     direct_writes_.reserve(options.disk_ops_max);
   }
@@ -51,6 +52,7 @@ class DiskEngine {
   SubmissionRing& ring_;
   const std::uint32_t in_kernel_max_;
   obs::Histogram* const direct_write_times_;
+  flight::CoreRecorder* const recorder_;
   LoopStats& stats_;
   bool uncached_supported_ = true;  // cleared when the kernel rejects RWF_DONTCACHE
   std::uint32_t in_kernel_ = 0;

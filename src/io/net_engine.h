@@ -54,6 +54,8 @@ class NetEngine {
   void allow_zero_copy(ConnectionId id);
   [[nodiscard]] std::uint64_t acknowledged_bytes(ConnectionId id);
   [[nodiscard]] std::uint64_t unsent_bytes(ConnectionId id);
+  // Returns a lower bound of the time since the kernel last received data.
+  [[nodiscard]] Nanos input_age(ConnectionId id);
   [[nodiscard]] std::string peer_address(ConnectionId id);
 
   // Finds the prepared sends whose completions need not end a wait, and makes them non-blocking, so that each

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ctime>
 #include <utility>
 
 #include "esc/base/assert.h"
@@ -139,6 +140,14 @@ void NetEngine::allow_zero_copy(ConnectionId id) {
 std::uint64_t NetEngine::acknowledged_bytes(ConnectionId id) {
   const Connection* const connection = table_.find(id);
   return connection == nullptr ? 0 : tcp_info_of(connection->fd).tcpi_bytes_acked;
+}
+
+Nanos NetEngine::input_age(ConnectionId id) {
+  const Connection* const connection = table_.find(id);
+  if (connection == nullptr) return 0;
+  timespec tick{};  // the kernel measures the age in ticks
+  ::clock_getres(CLOCK_MONOTONIC_COARSE, &tick);
+  return Nanos{tcp_info_of(connection->fd).tcpi_last_data_recv} * kMillisecond - tick.tv_nsec;
 }
 
 std::uint64_t NetEngine::unsent_bytes(ConnectionId id) {

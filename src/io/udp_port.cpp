@@ -6,7 +6,7 @@
 #include <array>
 #include <cstring>
 
-#include "descriptor.h"
+#include "esc/io/descriptor.h"
 #include "esc/io/ethernet.h"
 #include "esc/io/ports.h"
 #include "released_soon.h"

@@ -14,6 +14,7 @@
 
 #include "disk_engine.h"
 #include "esc/base/assert.h"
+#include "esc/flight/core_recorder.h"
 #include "esc/io/disk_report.h"
 #include "esc/io/ports.h"
 #include "esc/obs/metrics.h"
@@ -104,6 +105,13 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
     return net_.acknowledged_bytes(connection);
   }
   std::uint64_t unsent_bytes(ConnectionId connection) override { return net_.unsent_bytes(connection); }
+  Nanos input_delay(ConnectionId connection) override {
+    flight::CoreRecorder* const recorder = options_.recorder;
+    if (recorder == nullptr || !recorder->may_measure_input_delay()) return 0;
+    const Nanos delay = std::max<Nanos>(net_.input_age(connection) - (exact() - now_), 0);
+    recorder->note_input_delay(delay);
+    return delay;
+  }
   std::string peer_address(ConnectionId connection) override { return net_.peer_address(connection); }
 
   Transport& transport() override { return transport_; }
@@ -222,6 +230,7 @@ std::uint32_t UringLoopImpl::poll(Nanos wait_until) {
   if (port_ != nullptr) port_->flush();
   const Nanos waited_from = submit_and_maybe_wait(wait_until, work > 0);
   const Nanos previous = std::exchange(now_, read_clock(CLOCK_MONOTONIC));
+  if (options_.recorder != nullptr) options_.recorder->on_poll(waited_from != 0 ? waited_from : now_, now_);
   if (port_ != nullptr) work += take_datagrams();
   work += dispatch_completions();
   const std::uint32_t fired = timers_.fire_due(now_);

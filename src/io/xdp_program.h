@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "descriptor.h"
+#include "esc/io/descriptor.h"
 #include "esc/io/ports.h"
 
 namespace esc::io {

@@ -40,6 +40,7 @@ constexpr std::array kKindsByUrgency = {
     ItemKind{"cluster"},
     ItemKind{"disk_fills", "nodes are running out of disk space"},
     ItemKind{"follower_slow", "nodes replicate slowly"},
+    ItemKind{"latency_budget", "latency budgets were exceeded in the last hour"},
     ItemKind{"transaction_open", "transactions have been open for more than 5 min"},
     ItemKind{"group_blocked", "consumer groups are waiting for open transactions"},
     ItemKind{"group_falls_behind", "consumer groups are falling behind"},
@@ -245,6 +246,21 @@ std::optional<AttentionItem> evaluate_transaction(const client::Transaction& tra
   }
   need.next = fmt::format("Check its producer. The transaction times out after {}.",
                           duration_text(transaction.timeout_ms));
+  return need;
+}
+
+std::optional<AttentionItem> evaluate_budget(const client::LatencyBudget& budget) {
+  if (budget.hour.holds()) return std::nullopt;
+  AttentionItem need{.kind = "latency_budget",
+                     .sentence = client::capitalized(budget.violation()) + ".",
+                     .topic = budget.topic};
+  need.next = "Check what the slow requests waited for. The budget covers only the time inside the node.";
+  need.commands = {{"cluster", "slow", "--since", "1h"}};
+  if (budget.topic.empty()) {
+    need.node = budget.node;
+  } else {
+    need.commands[0].push_back("--topic=" + budget.topic);
+  }
   return need;
 }
 

@@ -31,7 +31,7 @@ bool is_sample_visible(std::string_view line, const Permissions& permissions) {
   const std::string_view name = line.substr(0, line.find_first_of("{ "));
   auto labels = sample_labels(line.substr(std::min(name.size() + 1, line.size())));
   const bool has_group = labels.contains("group");
-  const bool has_topic = labels.contains("topic");
+  const bool has_topic = !labels["topic"].empty();  // the latency budget of a node has an empty topic
   if (has_group || has_topic) {
     return (!has_group || permissions.describes(ResourceType::group, labels["group"])) &&
            (!has_topic || permissions.describes(ResourceType::topic, labels["topic"]));

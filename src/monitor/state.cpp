@@ -78,29 +78,53 @@ Task<void> State::list_nodes() {
   nodes_ = std::move(nodes);
 }
 
-Task<void> State::ask(Node& node, std::size_t& open) {
-  const wire::NodeStatusRequest request;
+Task<void> State::ask(Node& node, wire::NodeStatusRequest request, Nanos within) {
   auto lease = co_await kafka_.connect(node.address);
-  if (lease) {
-    auto status = co_await (*lease)->call<wire::NodeStatusResponse>(request, kStateResponseWithin);
-    if (status) node.status = std::move(*status);
-    node.heard_ms = wall_ms();
+  if (!lease) co_return;
+  auto status = co_await (*lease)->call<wire::NodeStatusResponse>(request, within);
+  if (status) node.status = std::move(*status);
+  node.heard_ms = wall_ms();
+}
+
+Task<void> State::ask_all(std::vector<Node*> nodes, wire::NodeStatusRequest request, Nanos within) {
+  Tasks asking;
+  for (Node* const node : nodes) {
+    node->status = {};
+    asking.run(ask(*node, request, within));
   }
-  --open;
+  const auto deadline = Clock::now() + std::chrono::nanoseconds(within);
+  while (asking.count() > 0 && Clock::now() < deadline) co_await kafka_.pause(2 * kMillisecond);
+}
+
+Task<std::vector<State::Node>> State::query(wire::NodeStatusRequest request, Nanos within,
+                                            std::int32_t only) {
+  std::vector<Node> nodes;
+  for (const Node& node : nodes_) {
+    if (only < 0 || node.id == only) nodes.push_back({.id = node.id, .address = node.address});
+  }
+  std::vector<Node*> reachable;
+  for (Node& node : nodes) {
+    // A concurrent refresh() may have cleared the statuses in nodes_.
+    if (const auto last = responded_.find(node.id); last != responded_.end() && !last->second) continue;
+    node.failure = "it did not respond in time";
+    reachable.push_back(&node);
+  }
+  co_await ask_all(reachable, request, within);
+  co_return std::move(nodes);
+}
+
+Task<client::LatencyBudgets> State::latency_budgets() {
+  const wire::NodeStatusRequest request{.sections = wire::status_section::kLatencyBudgets};
+  const std::vector<Node> nodes = co_await query(request, kStateResponseWithin);
+  co_return client::merge_latency_budgets(responses_of(nodes));
 }
 
 Task<void> State::refresh() {
-  asking_.clear();
   co_await list_nodes();
-  const auto open = std::make_shared<std::size_t>(nodes_.size());
-  for (Node& node : nodes_) {
-    node.status = {};
-    asking_.run(ask(node, *open));
-  }
-  const auto began = Clock::now();
-  while (*open > 0 && seconds_since(began) * kSecond < kStateResponseWithin)
-    co_await kafka_.pause(2 * kMillisecond);
-  asking_.clear();
+  std::vector<Node*> all;
+  for (Node& node : nodes_) all.push_back(&node);
+  const wire::NodeStatusRequest request;
+  co_await ask_all(all, request, kStateResponseWithin);
   if (hidden_) co_return hide();
   const std::vector<RaftGroup> now = groups();
   note_changes(now);
@@ -159,14 +183,15 @@ std::vector<State::RaftGroup> State::groups() const {
   return groups;
 }
 
-std::vector<client::NodeReport> State::words() const {
-  std::vector<client::NodeReport> words;
-  for (const Node& node : nodes_) {
-    words.push_back({.id = node.id,
-                     .status = node.answers() ? &node.status.message : nullptr,
-                     .heard_ms = node.heard_ms});
+std::vector<client::NodeReport> State::responses_of(const std::vector<Node>& nodes) {
+  std::vector<client::NodeReport> responses;
+  for (const Node& node : nodes) {
+    responses.push_back({.id = node.id,
+                         .status = node.answers() ? &node.status.message : nullptr,
+                         .failure = node.failure,
+                         .heard_ms = node.heard_ms});
   }
-  return words;
+  return responses;
 }
 
 void State::note(std::string text) {

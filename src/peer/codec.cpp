@@ -120,6 +120,7 @@ void put(FieldWriter& out, const raft::AppendReply& m) {
   out.u64(m.round);
   out.flag(m.accepted);
   put_window(out, m.window);
+  if (m.window) out.u32(m.write_us);
 }
 void put(FieldWriter& out, const raft::Heartbeat& m) {
   out.u64(m.commit.value());
@@ -203,6 +204,7 @@ void get(FieldReader& in, raft::AppendReply& m) {
   m.round = in.u64();
   m.accepted = in.flag();
   m.window = get_window(in);
+  if (m.window) m.write_us = in.u32();
 }
 void get(FieldReader& in, raft::Heartbeat& m) {
   m.commit = in.index();

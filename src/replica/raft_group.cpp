@@ -92,6 +92,7 @@ std::uint32_t RaftGroup::do_work(Nanos now) {
   work += parts.expiry.do_work(now, parts.timekeeper.time_is_settled());
   work += parts.compactor.do_work(now);
   parts.partitions.destroy_deleted(parts.checkpointer.covered());
+  parts.report_events();
   if (parts.peers == nullptr) return work;
   parts.peers->connect_to_all_configured();
   work += parts.snapshots.do_work(now);
@@ -218,6 +219,12 @@ void RaftGroup::expect(CommitWaiter& waiter, Index index) const {
 
 void RaftGroup::wait_committed(CommitWaiter& waiter) {
   parts_->waiters.wait_committed(waiter);
+}
+
+flight::FrameTimes RaftGroup::frame_times(Index index) const {
+  flight::FrameTimes times = parts_->log.timing().of(index);
+  if (times.follower != NodeId(0)) times.sent = parts_->peers->sent_at(times.follower, index);
+  return times;
 }
 
 void RaftGroup::confirm_leadership(CommitWaiter& waiter) {

@@ -37,6 +37,15 @@ bool RaftGroupParts::disk_full() {
          (log.disk_is_short() && !checkpointer.makes_room(context.now));
 }
 
+void RaftGroupParts::report_events() {
+  if (context.options.recorder == nullptr) return;
+  flight::CoreRecorder& recorder = *context.options.recorder;
+  events.election.set(recorder, log.core().leader() == NodeId(0));
+  events.checkpoint.set(recorder, !checkpointer.idle());
+  events.compaction.set(recorder, !compactor.idle());
+  events.note_shortages(recorder, context.stats);
+}
+
 void RaftGroupParts::fail(const std::string& what) {
   if (context.failed) return;
   context.failed = true;

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "flight_events.h"
 #include "leadership.h"
 #include "log/checkpointer.h"
 #include "members/admission.h"
@@ -39,6 +40,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   std::uint32_t write_segments();
   // See RaftGroup::disk_full().
   [[nodiscard]] bool disk_full();
+  void report_events();  // to the flight recorder
 
   StateMachine machine;
   Waiters waiters;
@@ -49,6 +51,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   Compactor compactor;
   Snapshots snapshots;
   Timekeeper timekeeper;
+  FlightEvents events;
   // These are null on a standalone node. `peers` and `source` are also null during recovery.
   std::unique_ptr<Membership> membership;
   std::unique_ptr<Admission> admission;

@@ -129,15 +129,13 @@ void RaftGroupGrowth::send_to_cores(Step step) {
   for (CoreId core(0); core.value() < calls_.size(); ++core) {
     CoreCall& sent = calls_[core.value()];
     sent.growth = this;
-    sent.target = core;
-    sent.run = [](broker::Call& call, broker::Broker& target) {
-      RaftGroupGrowth& self = *static_cast<CoreCall&>(call).growth;
-      self.run_on_core(*self.node_.shards()[call.target.value()]);
-      target.context().router().reply(call);
-    };
-    sent.done = [](broker::Call& call, broker::Broker&) { --static_cast<CoreCall&>(call).growth->pending_; };
-    shard_.broker().context().router().send(sent);
+    shard_.broker().context().router().call<&on_core_call, &on_core_reply>(core, sent);
   }
+}
+
+void RaftGroupGrowth::on_core_call(broker::CoreContext& target, CoreCall& call) {
+  call.growth->run_on_core(*call.growth->node_.shards()[call.target.value()]);
+  target.router().reply(call);
 }
 
 void RaftGroupGrowth::run_on_core(Shard& shard) {

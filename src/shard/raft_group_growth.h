@@ -40,6 +40,8 @@ class RaftGroupGrowth : private broker::SideCall {
   [[nodiscard]] Status create_files();
   void on_files_failed(Nanos now);
   void send_to_cores(Step step);
+  static void on_core_call(broker::CoreContext& target, CoreCall& call);
+  static void on_core_reply(CoreCall& call) { --call.growth->pending_; }
   void run_on_core(Shard& shard);
 
   Node& node_;

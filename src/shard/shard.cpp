@@ -80,6 +80,7 @@ void Shard::reply(broker::Call& call) {
 // Work for unauthenticated clients runs on the TLS handshake thread, so that it cannot delay other calls.
 // Without TLS, such clients are expected to be local.
 void Shard::send_to_side_thread(broker::SideCall& call) {
+  if (call.on_file_thread) return run_on_side_thread(control_.file_thread, call);
   const bool apart = call.unauthenticated && control_.handshake_thread != nullptr;
   run_on_side_thread(apart ? control_.handshake_thread : control_.side_thread, call);
 }
@@ -123,18 +124,17 @@ io::Env Shard::env_of_clients() {
 }
 
 void Shard::give_away(SideThreadPool* thread, tls::Step& step) {
-  struct Handshake : broker::SideCall {
+  struct Handshake : broker::SideCall, broker::RouterOwned {
     tls::Step* step = nullptr;
   };
-  auto call = std::make_unique<Handshake>();
-  call->step = &step;
-  call->run = [](broker::SideCall& self) { static_cast<Handshake&>(self).step->run(); };
-  call->done = [](broker::SideCall& self, broker::Broker&) {
-    const std::unique_ptr<Handshake> owned(&static_cast<Handshake&>(self));
-    owned->step->done();
+  Handshake& call = keep(std::make_unique<Handshake>());
+  call.step = &step;
+  call.run = [](broker::SideCall& self) { static_cast<Handshake&>(self).step->run(); };
+  call.done = [](broker::SideCall& self, broker::Broker&) {
+    reclaim(static_cast<Handshake&>(self))->step->done();
   };
-  run_on_side_thread(thread, *call.release());
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): `done` frees the call
+  run_on_side_thread(thread, call);
+}
 
 void Shard::handle(const Message& message) {
   switch (message.kind) {

@@ -40,7 +40,10 @@ std::string why_unusable(const Topology& topology, const CpuSet& wanted) {
 class Planner {
  public:
   Planner(const Topology& topology, const PlacementRequest& request)
-      : topology_(topology), request_(request), allowed_(topology.allowed()) {}
+      : topology_(topology),
+        request_(request),
+        allowed_(topology.allowed()),
+        interrupted_(topology.with_siblings(topology.fixed_interrupt_cpus())) {}
 
   Result<Plan> run() {
     if (auto status = check_request(); !status) return std::unexpected(status.error());
@@ -82,6 +85,7 @@ class Planner {
   const Topology& topology_;
   const PlacementRequest& request_;
   const CpuSet allowed_;
+  const CpuSet interrupted_;  // the physical cores that serve interrupts that cannot be moved
   std::uint32_t cores_ = 0;
   CpuSet reserved_;  // the result of reserve_housekeeping_cores()
   Plan plan_;
@@ -167,14 +171,18 @@ void Planner::decide_core_count() {
   cores_ = static_cast<std::uint32_t>(std::clamp<std::size_t>(count, 1, kCoresMax));
 }
 
-// Reserves the first physical cores of each NUMA node. On the first node, they include CPU 0.
+// Reserves physical cores of each NUMA node: that of CPU 0, then those with interrupts that cannot be moved,
+// and then the first ones.
 void Planner::reserve_housekeeping_cores() {
   for (const std::uint32_t node : topology_.numa_nodes) {
     const CpuSet cpus = allowed_ & topology_.cpus_of_node(node);
     const std::size_t count =
         (topology_.physical_cores(cpus) + kCoresPerHousekeepingCore / 2) / kCoresPerHousekeepingCore;
-    for (std::size_t i = 0; i < count; ++i)
-      reserved_ = reserved_ | topology_.with_siblings({(cpus - reserved_).first()});
+    for (std::size_t i = 0; i < count; ++i) {
+      const CpuSet left = cpus - reserved_;
+      const CpuSet preferred = left & (interrupted_ | CpuSet{0});
+      reserved_ = reserved_ | topology_.with_siblings({(preferred.empty() ? left : preferred).first()});
+    }
   }
 }
 
@@ -269,13 +277,14 @@ std::uint32_t Planner::home_node(const CpuSet& set) const {
 }
 
 // Returns the best `count` CPUs of `set`, best first. In order of priority, a CPU should be isolated, be
-// fast, have its own physical core, be on the preferred NUMA node, avoid CPU 0's physical core (which serves
-// timers and interrupts), share an L3 cache, and have a low number.
+// fast, have its own physical core, be on the preferred NUMA node, avoid interrupts that cannot be moved,
+// avoid CPU 0's physical core (which serves timers and interrupts), share an L3 cache, and have a low number.
 std::vector<Cpu> Planner::choose(const CpuSet& set, std::size_t count) const {
   const std::uint32_t home = home_node(set);
   const Cpu* cpu0 = topology_.find(0);
   std::map<std::pair<bool, std::uint32_t>, std::uint32_t> seen;  // (isolated, physical core) -> CPUs so far
-  std::vector<std::pair<std::tuple<bool, bool, std::uint32_t, bool, bool, std::uint32_t, std::uint32_t>, Cpu>>
+  std::vector<
+      std::pair<std::tuple<bool, bool, std::uint32_t, bool, bool, bool, std::uint32_t, std::uint32_t>, Cpu>>
       ranked;
   for (const Cpu& cpu : topology_.cpus) {
     if (!set.contains(cpu.id)) continue;
@@ -283,7 +292,7 @@ std::vector<Cpu> Planner::choose(const CpuSet& set, std::size_t count) const {
     const std::uint32_t sibling_rank = seen[{isolated, cpu.physical_core}]++;
     const bool beside_cpu0 = cpu0 != nullptr && cpu.physical_core == cpu0->physical_core;
     ranked.push_back({{!isolated, topology_.slow.contains(cpu.id), sibling_rank, cpu.numa_node != home,
-                       beside_cpu0, cpu.l3_group, cpu.id},
+                       interrupted_.contains(cpu.id), beside_cpu0, cpu.l3_group, cpu.id},
                       cpu});
   }
   std::ranges::sort(ranked, {}, [](const auto& entry) { return entry.first; });
@@ -318,6 +327,9 @@ void Planner::place_pinned() {
     plan_.data_cpus.add(cpu.id);
   }
   explain_pinned(chosen);
+  if (const CpuSet avoided = topology_.fixed_interrupt_cpus() - plan_.data_cpus; !avoided.empty())
+    reason(fmt::format("CPUs {} serve interrupts that cannot be moved, and run no data core.",
+                       avoided.to_string()));
 }
 
 void Planner::explain_pinned(const std::vector<Cpu>& chosen) {

@@ -11,6 +11,15 @@ CpuSet Topology::allowed() const {
   return visible & affinity & cgroup_cpus;
 }
 
+CpuSet Topology::fixed_interrupt_cpus() const {
+  CpuSet set;
+  for (const Interrupt& interrupt : io_interrupts) {
+    if (!interrupt.movable && !with_siblings(interrupt.effective).contains_all(interrupt.allowed & online))
+      set = set | interrupt.effective;
+  }
+  return set & allowed();
+}
+
 std::size_t Topology::physical_cores(const CpuSet& set) const {
   std::set<std::uint32_t> physical;
   for (const Cpu& cpu : cpus) {

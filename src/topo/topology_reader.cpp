@@ -5,6 +5,7 @@
 #include <sched.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
 
 #include "cgroup.h"
@@ -20,13 +21,21 @@ struct HwlocDelete {
 };
 using HwlocTopology = std::unique_ptr<hwloc_topology, HwlocDelete>;
 
-Result<HwlocTopology> load_hwloc(const std::string& synthetic) {
+Result<HwlocTopology> load_hwloc(const TopologyQuery& query) {
+  const std::string& synthetic = query.synthetic;
   hwloc_topology_t raw = nullptr;
   if (hwloc_topology_init(&raw) != 0) return fail(Errc::io_error, "hwloc cannot be initialized");
   HwlocTopology topology(raw);
   if (!synthetic.empty()) {
     if (hwloc_topology_set_synthetic(raw, synthetic.c_str()) != 0 || hwloc_topology_load(raw) != 0)
       return fail(Errc::invalid_argument, "hwloc rejects the synthetic topology " + synthetic);
+    return topology;
+  }
+  if (query.cpus_from_root) {
+    ::setenv("HWLOC_FSROOT", query.root.c_str(), 1);  // hwloc 2 has no function for this
+    const int loaded = hwloc_topology_load(raw);
+    ::unsetenv("HWLOC_FSROOT");
+    if (loaded != 0) return fail(Errc::io_error, "hwloc cannot read the CPUs below " + query.root);
     return topology;
   }
   // RESTRICT_TO_CPUBINDING has an effect only together with IS_THISSYSTEM; without it hwloc ignores taskset.
@@ -98,7 +107,7 @@ CpuSet ids_of(const std::vector<Cpu>& cpus) {
 }  // namespace
 
 Result<Topology> read_topology(const TopologyQuery& query) {
-  auto hwloc = load_hwloc(query.synthetic);
+  auto hwloc = load_hwloc(query);
   if (!hwloc) return std::unexpected(hwloc.error());
   Topology topology;
   add_cpus(hwloc->get(), topology);
@@ -108,7 +117,7 @@ Result<Topology> read_topology(const TopologyQuery& query) {
   topology.isolated = read_cpu_list(cpu_files + "isolated");
   topology.nohz_full = read_cpu_list(cpu_files + "nohz_full");
   topology.slow = read_slow_cpus(query.root, topology.online);
-  topology.affinity = query.synthetic.empty() ? own_affinity(visible) : visible;
+  topology.affinity = query.synthetic.empty() && !query.cpus_from_root ? own_affinity(visible) : visible;
   const CgroupLimits limits = read_cgroup_limits(query.root);
   topology.cgroup_cpus = limits.cpus.value_or(topology.online);
   topology.quota = limits.quota;
@@ -116,6 +125,8 @@ Result<Topology> read_topology(const TopologyQuery& query) {
   topology.data_numa_node = numa_node_of_directory(query.root, query.data_dir);
   topology.wal_numa_node = numa_node_of_directory(query.root, query.wal_dir);
   topology.nic_numa_node = numa_node_of_address(query.root, query.listen_host);
+  if (query.synthetic.empty() || !query.root.empty())
+    topology.io_interrupts = read_io_interrupts(query.root, {query.data_dir, query.wal_dir});
   if (topology.allowed().empty()) {
     return fail(Errc::invalid_argument,
                 "no CPU is left to run on: affinity mask " + topology.affinity.to_string() +

@@ -253,6 +253,7 @@ Checks identity_checks() {
        ESC_OBSERVE(node.group().core().node().value(), node.group().wal().options().node.value(),
                    broker_of(node).node.value(), site_of(node).node)},
       {"node.name", "rack-3", true, ESC_OBSERVE(ready_line_has(node, " name=rack-3"))},
+      {"node.latency_budget_us", "7ms", 7 * kMillisecond, ESC_OBSERVE(broker_of(node).latency_budget)},
       {"node.cluster_id", "second", "second", ESC_OBSERVE(broker_of(node).cluster_id)},
       {"log.level",
        "debug",

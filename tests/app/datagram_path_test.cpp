@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "../../src/app/requirements.h"
+#include "esc/host/finding.h"
 
 namespace esc::app {
 namespace {
@@ -47,7 +47,7 @@ TEST(DatagramPlan, a_node_that_stays_on_tcp_says_why_and_what_helps) {
         std::pair{with_lane(DatagramBackend::xdp), "lo is not an Ethernet interface"},
         std::pair{no_card, ""}}) {
     const DatagramPlan plan = plan_datagram_path(config, two_cores());
-    const auto [cause, fix] = cause_and_fix(plan.why_not);
+    const auto [cause, fix] = host::cause_and_fix(plan.why_not);
     EXPECT_EQ(plan.port, DatagramBackend::off);
     EXPECT_NE(cause.find(word), std::string::npos) << plan.why_not;
     EXPECT_FALSE(fix.empty()) << plan.why_not;

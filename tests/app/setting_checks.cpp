@@ -100,6 +100,8 @@ std::vector<WiringCheck> node_setting_checks() {
        ESC_OBSERVE(current_options(node).authorization)},
       {"log.level", "debug", true, ESC_OBSERVE(node.parts().log.enabled(obs::LogLevel::debug))},
       {"num.partitions", "77", 77, ESC_OBSERVE(current_options(node).default_partitions)},
+      {"produce.latency.budget.ms", "0.77", 770 * kMicrosecond,
+       ESC_OBSERVE(current_options(node).latency_budget)},
       {"tuning.limits.partitions_max", "77", 77, ESC_OBSERVE(current_options(node).partitions_max)},
       {"tuning.limits.topics_max", "77", 77, ESC_OBSERVE(current_options(node).topics_max)},
   };
@@ -161,6 +163,7 @@ std::vector<WiringCheck> topic_setting_checks() {
       {"message.timestamp.type", "LogAppendTime", true,
        ESC_OBSERVE(checked_partition(node).log_append_time())},
       {"min.insync.replicas", "2", 2, ESC_OBSERVE(topic_of(node).min_insync_replicas)},
+      {"produce.latency.budget.ms", "0.77", 770 * kMicrosecond, ESC_OBSERVE(topic_of(node).latency_budget)},
       {"retention.bytes", "77000000", 77'000'000, ESC_OBSERVE(checked_partition(node).retention().bytes)},
       {"retention.ms", "77000", 77'000, ESC_OBSERVE(checked_partition(node).retention().ms)},
       {"segment.bytes", "7700000", 7'700'000, ESC_OBSERVE(checked_partition(node).identity().segment_bytes)},

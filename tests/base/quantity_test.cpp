@@ -10,6 +10,14 @@
 namespace esc {
 namespace {
 
+TEST(Quantity, milliseconds_have_up_to_three_decimals) {
+  for (const char* text : {"0", "0.001", "0.25", "2.05", "60000"})
+    EXPECT_EQ(format_milliseconds(parse_milliseconds(text).value_or(7)), text);
+  EXPECT_EQ(parse_milliseconds(".5"), 500);
+  for (const char* bad : {"", ".", "-1", ".-1", "0.0001", "1.2.3", "1e3", "nan", "2ms", "9223372036854776"})
+    EXPECT_EQ(parse_milliseconds(bad), std::nullopt) << bad;
+}
+
 TEST(Quantity, sizes_have_binary_and_decimal_units) {
   EXPECT_EQ(parse_size("64MiB"), 64 << 20);
   EXPECT_EQ(parse_size("1 GB"), 1'000'000'000);

@@ -11,8 +11,8 @@ test_sources = files(
 )
 # The linker routes these symbols through the wrappers in calls/; see calls/seam.h.
 wrapped_symbols = [
-  '_ZNSt6chrono3_V212steady_clock3nowEv', 'bind', 'clock_gettime', 'close', 'closedir', 'connect', 'eventfd',
-  'fallocate64', 'fchmod', 'fstat64', 'fstatat64', 'fsync', 'ftruncate64', 'getaddrinfo', 'getifaddrs', 'getpeername',
+  '_ZNSt6chrono3_V212steady_clock3nowEv', 'bind', 'clock_getres', 'clock_gettime', 'close', 'closedir', 'connect',
+  'eventfd', 'fallocate64', 'fchmod', 'fstat64', 'fstatat64', 'fsync', 'ftruncate64', 'getaddrinfo', 'getifaddrs', 'getpeername',
   'getsockname', 'getsockopt', 'ioctl', 'listen', 'lstat64', 'mkdir', 'mmap64', 'munmap', 'nanosleep', 'open64',
   'opendir', 'posix_fadvise64', 'pread64', 'pthread_create', 'pwrite64', 'readdir64', 'readlink', 'recvfrom',
   'recvmmsg', 'rename', 'rmdir', 'sched_yield', 'sendmmsg', 'sendto', 'setsockopt', 'shutdown', 'socket', 'stat64',

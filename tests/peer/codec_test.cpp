@@ -135,6 +135,15 @@ TEST(Codec, replies_carry_a_window) {
   check(raft::HeartbeatReply{}, 64);
 }
 
+TEST(Codec, an_append_reply_carries_the_write_time_after_its_window) {
+  const raft::AppendReply reply{.window = raft::Window{}, .write_us = 0x3132};
+  const std::vector<std::byte> bytes = encoded({.name = {}, .message = message(reply)});
+  EXPECT_EQ(hex(bytes).substr(206, 8), "32310000");
+  const auto decoded = decode(view(bytes), kLimit);
+  ASSERT_TRUE(decoded);
+  EXPECT_EQ(std::get<raft::AppendReply>(std::get<raft::Message>(decoded->message).payload).write_us, 0x3132U);
+}
+
 TEST(Codec, the_largest_configuration_fits) {
   raft::AppendEntries append = entries();
   append.count = 1;

@@ -304,5 +304,21 @@ TEST(PlacementFormat, json_lists_cores_and_escapes_quotes) {
   EXPECT_EQ(json.back(), '\n');
 }
 
+TEST(Placement, data_cores_avoid_shared_interrupts_that_cannot_be_moved) {
+  Topology small = make_machine({.cores_per_socket = 2});
+  small.io_interrupts = {{.allowed = {0, 1}, .effective = {1}},
+                         {.allowed = {1}, .effective = {1}, .movable = false}};
+  EXPECT_EQ(must_plan(small, {}).data_cpus.to_string(), "1");
+  small.io_interrupts[0].movable = false;
+  EXPECT_EQ(must_plan(small, {}).data_cpus.to_string(), "0");
+  EXPECT_TRUE(any_contains(must_plan(small, {}).reasons, "cannot be moved"));
+  small.isolated = {1};
+  EXPECT_EQ(must_plan(small, {}).data_cpus.to_string(), "1");
+
+  Topology large = make_machine({.cores_per_socket = 16, .threads_per_core = 2});
+  large.io_interrupts = {{.allowed = large.online, .effective = {31}, .movable = false}};
+  EXPECT_EQ(must_plan(large, {}).data_cpus.to_string(), "1-14");
+}
+
 }  // namespace
 }  // namespace esc::topo

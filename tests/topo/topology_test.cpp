@@ -53,6 +53,34 @@ TEST_F(FakeRoot, cgroup_v2_takes_the_nearest_cpuset_and_the_smallest_quota) {
   EXPECT_DOUBLE_EQ(limits.quota->cpus(), 2.0);
 }
 
+TEST_F(FakeRoot, managed_interrupts_are_recognized_by_file_mode_or_name) {
+  int number = 0;
+  for (const std::string name :
+       {"mpt3sas0-msix1", "nvme0q10", "virtio1-req.0", "nvme0q0,nvme0q1", "eth0", ""}) {
+    write("/sys/kernel/irq/" + std::to_string(++number) + "/actions", name + "\n");
+    write("/proc/irq/" + std::to_string(number) + "/smp_affinity_list", "0-3\n");
+  }
+  fs::permissions(root_ + "/proc/irq/1/smp_affinity_list", fs::perms::owner_read);
+  write("/proc/irq/2/effective_affinity_list", "3\n");
+  const std::vector<Interrupt> all = read_interrupts(root_);
+  ASSERT_EQ(all.size(), 5u);
+  for (const Interrupt& each : all) EXPECT_EQ(each.movable, each.number > 3) << each.name;
+
+  // A multipath NVMe disk reaches its controller only through a link.
+  struct stat info{};
+  ASSERT_EQ(::stat(root_.c_str(), &info), 0);
+  write("/sys/devices/pci/msi_irqs/2", "msix\n");
+  for (const char* directory : {"/sys/devices/pci/nvme/nvme0", "/sys/block/nvme0n1/device", "/sys/dev/block"})
+    fs::create_directories(root_ + directory);
+  fs::create_symlink(root_ + "/sys/devices/pci/nvme/nvme0", root_ + "/sys/block/nvme0n1/device/nvme0");
+  fs::create_symlink(root_ + "/sys/block/nvme0n1", root_ + "/sys/dev/block/" +
+                                                       std::to_string(major(info.st_dev)) + ":" +
+                                                       std::to_string(minor(info.st_dev)));
+  const std::vector<Interrupt> of_disk = read_io_interrupts(root_, {root_});
+  ASSERT_EQ(of_disk.size(), 1u);
+  EXPECT_EQ(of_disk[0].effective.to_string(), "3");
+}
+
 TEST_F(FakeRoot, member_disks_are_found_below_device_mapper_md_and_partitions) {
   EXPECT_TRUE(disks_of_directory(root_, root_).empty());
   const auto link = [this](const std::string& from, const std::string& device) {

@@ -1,8 +1,11 @@
 // The command line of `esctl cluster`.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 
 #include "command_line.h"
+#include "esc/base/moment.h"
+#include "esc/base/wall_clock.h"
 
 namespace esc::esctl {
 
@@ -24,6 +27,67 @@ void add_cluster_status(CLI::App& parent, const Options& options, Command& chose
   status->callback([&options, &chosen] { chosen = [&options] { return cluster_status(options); }; });
 }
 
+struct SlowArguments {
+  double seconds = 5;
+  std::string since{};
+  std::string until{};
+  std::string topic{};
+  std::string trace{};
+};
+
+SlowHistoryOptions slow_history_options(const SlowArguments& given) {
+  constexpr WallMs kDefaultRangeMs = 3'600'000;
+  const WallMs now = wall_ms();
+  const auto moment = [now](const char* option, const std::string& text) {
+    if (const auto parsed = parse_moment(text, now)) return *parsed;
+    throw CLI::ValidationError(
+        option, "specify an age such as 1h or a time such as 2026-03-01T14:30, not " + shown(text));
+  };
+  const WallMs to = given.until.empty() ? INT64_MAX : moment("--until", given.until);
+  const WallMs from =
+      given.since.empty() ? std::min(to, now) - kDefaultRangeMs : moment("--since", given.since);
+  if (from >= to) throw CLI::ValidationError("--until", "specify a later time than that of --since");
+  if (from > now)
+    throw CLI::ValidationError("--since", "specify a time in the past. A time without Z is local time");
+  return {.from_ms = from, .to_ms = to, .topic = given.topic, .trace = given.trace};
+}
+
+void add_cluster_slow(CLI::App& parent, const Options& options, Command& chosen) {
+  auto* slow = parent.add_subcommand("slow", "Find out why requests are slow now, or were slow in the past.");
+  auto given = std::make_shared<SlowArguments>();
+  auto* seconds = slow->add_option("--seconds", given->seconds, "Duration of the measurement")
+                      ->transform(CLI::Validator(&in_seconds, ""))
+                      ->check(CLI::Range(1.0, 3600.0))
+                      ->capture_default_str();
+  const auto add = [&](const char* name, const char* type, std::string& value, const char* meaning) {
+    slow->add_option(name, value, meaning)->type_name(type)->check(check_not_empty)->excludes(seconds);
+  };
+  add("--since", "TIME", given->since, "Explain the requests since this age or time, such as 1h");
+  add("--until", "TIME", given->until, "End of the time range (default: now)");
+  add("--topic", "TOPIC", given->topic, "Explain only the requests for this topic");
+  add("--trace", "FILE", given->trace, "Also write the slowest requests as a trace for Perfetto");
+  slow->footer(
+      "\n"
+      "With --since, --until, --topic or --trace, the command reads the nodes' flight recorders and lists\n"
+      "what slow requests waited for, most frequent cause first. The default range is one hour.\n\n"
+      "Otherwise it measures for some seconds. It writes canary records, so it also works on an idle\n"
+      "cluster. DISK WRITE is the latency of a durable WAL write. PRODUCE is the time until a majority of\n"
+      "the nodes has stored a request. NON-DISK is the part of PRODUCE that is not spent on the node's own\n"
+      "disk. LAG is the number of Raft log entries that the node is missing as a follower.\n\n"
+      "EXAMPLES\n"
+      "  esctl cluster slow --since 1h\n"
+      "  esctl cluster slow --since 3h --until 2h --topic orders --trace slow.json");
+  slow->callback([&options, &chosen, given] {
+    if (given->since.empty() && given->until.empty() && given->topic.empty() && given->trace.empty()) {
+      chosen = [&options, given] { return plain(cluster_slow(options, given->seconds)); };
+    } else {
+      chosen = [&options, wanted = slow_history_options(*given)] {
+        return plain(cluster_slow_history(options, wanted));
+      };
+    }
+  });
+}
+
 }  // namespace
 
 void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
@@ -33,24 +97,7 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
   app->add_subcommand("disk",
                       "Show disk usage and growth by topic, and estimate when the disks will be full.")
       ->callback([&options, &chosen] { chosen = [&options] { return plain(cluster_disk(options)); }; });
-  auto* slow =
-      app->add_subcommand("slow", "Find the cause of high produce latency: disks, followers or queues.");
-  auto seconds = std::make_shared<double>(5);
-  slow->add_option("--seconds", *seconds, "Duration of the measurement")
-      ->transform(CLI::Validator(&in_seconds, ""))
-      ->check(CLI::Range(1.0, 3600.0))
-      ->capture_default_str();
-  slow->footer(
-      "\n"
-      "DISK WRITE is the latency of a durable WAL write. PRODUCE is the time until a majority of the nodes "
-      "has\n"
-      "stored a request. NON-DISK is the part of PRODUCE that is not spent on the node's own disk. LAG is "
-      "the\n"
-      "number of Raft log entries that the node is missing as a follower.\n"
-      "The command writes canary records, so it also works on an idle cluster.");
-  slow->callback([&options, &chosen, seconds] {
-    chosen = [&options, seconds] { return plain(cluster_slow(options, *seconds)); };
-  });
+  add_cluster_slow(*app, options, chosen);
   app->add_subcommand("balance", "Transfer the leadership of each Raft group to its preferred leader.")
       ->footer(
           "\n"

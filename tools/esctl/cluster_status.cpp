@@ -8,6 +8,8 @@
 #include "canary.h"
 #include "commands.h"
 #include "esc/base/moment.h"
+#include "esc/base/quantity.h"
+#include "esc/client/latency_json.h"
 #include "json.h"
 #include "node_status.h"
 #include "table.h"
@@ -22,6 +24,7 @@ using Clock = std::chrono::steady_clock;
 constexpr auto kHeartbeats = std::chrono::milliseconds(60);
 constexpr auto kCanaryTimeout = std::chrono::seconds(3);  // several elections
 constexpr auto kElectionTimeout = std::chrono::seconds(1);
+constexpr auto kBudgetsTimeout = std::chrono::seconds(2);
 constexpr std::int64_t kContactMsMax = 1000;
 constexpr std::size_t kNodesThatSpareOne = 3;
 
@@ -37,6 +40,7 @@ struct Health {
   ClusterReport report;
   std::optional<CanaryResult> canary;
   client::Health told;  // and what the canary says
+  client::LatencyBudgets latency;
 
   [[nodiscard]] ExitCode code() const {
     return !told.unhealthy.empty() ? kExitUnhealthy : !told.degraded.empty() ? kExitDegraded : kExitOk;
@@ -95,6 +99,16 @@ bool elects(const client::Health& health) {
                              [](const std::string& failure) { return failure.ends_with(client::kElecting); });
 }
 
+// An exceeded budget does not degrade the cluster: restarts and upgrades, which wait for health, remain safe.
+void add_latency_budgets(Health& health) {
+  const auto nodes = query_nodes(health.report, {.sections = wire::status_section::kLatencyBudgets},
+                                 Clock::now() + kBudgetsTimeout);
+  health.latency = client::merge_latency_budgets(responses_of(nodes));
+  for (const client::LatencyBudget& budget : health.latency.budgets) {
+    if (!budget.hour.holds()) health.told.notes.push_back(budget.violation());
+  }
+}
+
 Result<Health> examine(const Options& options) {
   const Bootstrap bootstrap = options.addresses();
   auto earlier = report_cluster(bootstrap, options.deadline());
@@ -125,6 +139,7 @@ Result<Health> examine(const Options& options) {
   if (health.report.without_leader > 0)
     unhealthy.push_back(fmt::format("{} partition{} no leader", health.report.without_leader,
                                     health.report.without_leader == 1 ? " has" : "s have"));
+  add_latency_budgets(health);
   return health;
 }
 
@@ -242,6 +257,7 @@ Json status_json(const Health& health) {
   json.set("partitions_without_leader", json_or_null(health.report.without_leader));
   json.set("to_do", health.report.groups_to_do());
   json.set("asked_a_stranger", json_or_null(health.report.unexpected_node_id));
+  json.set("latency", Json::encoded(json_text(health.latency, client::JsonLayout::indented)));
   return json.set("nodes", std::move(nodes)).set("groups", groups_json(health));
 }
 
@@ -272,6 +288,27 @@ std::string disk_text(const NodeReport& node) {
   for (const auto& disk : node.told->message.disks)
     percent = std::min(percent, disk.free_bytes * 100 / std::max<std::int64_t>(disk.total_bytes, 1));
   return fmt::format("{} %", percent);
+}
+
+std::string latency_budgets_text(const client::LatencyBudgets& latency) {
+  using enum Table::Align;
+  Table table({{"LATENCY BUDGET", left},
+               {"P99", right},
+               {"OVER, LAST HOUR", right},
+               {"OVER, LAST DAY", right},
+               {"STATE", left}});
+  for (const client::LatencyBudget& budget : latency.budgets) {
+    table.add({budget.subject(), format_milliseconds(budget.limit_us) + " ms",
+               client::share_over(budget.hour), client::share_over(budget.day),
+               !budget.hour.holds()  ? "EXCEEDED"
+               : !budget.day.holds() ? "exceeded earlier"
+                                     : "holds"},
+              budget.hour.holds() ? Tone::plain : Tone::doubtful);
+  }
+  if (table.empty()) return {};
+  return "\n" + table.text() + missing_nodes_text(latency.missing) +
+         "A budget holds while at most 1 % of the produce requests spend more time inside the node.\n"
+         "To see what the slow requests waited for, run esctl cluster slow --since 1h\n";
 }
 
 std::string status_text(const Health& health) {
@@ -355,7 +392,7 @@ Result<ExitCode> cluster_status(const Options& options) {
   if (options.output == Output::json) {
     fmt::print("{}\n", status_json(*health).text());
   } else {
-    fmt::print("{}", status_text(*health));
+    fmt::print("{}{}", status_text(*health), latency_budgets_text(health->latency));
   }
   return health->code();
 }

@@ -224,6 +224,14 @@ struct WalDumpOptions {
 [[nodiscard]] Status cluster_disk(const Options& options);
 // Prints the causes of produce latency, sampled for `seconds`.
 [[nodiscard]] Status cluster_slow(const Options& options, double seconds);
+struct SlowHistoryOptions {
+  std::int64_t from_ms = 0;
+  std::int64_t to_ms = INT64_MAX;
+  std::string topic{};  // empty for all topics
+  std::string trace{};  // the path of a trace file to write, or empty
+};
+// Prints the causes of past slow requests.
+[[nodiscard]] Status cluster_slow_history(const Options& options, const SlowHistoryOptions& wanted);
 // Transfers the leadership of each Raft group to its preferred leader.
 [[nodiscard]] Status cluster_balance(const Options& options);
 // Increases the number of Raft groups to `groups`. If `groups` is 0, only prints the current number.

@@ -8,7 +8,10 @@ Json::Json(double value) : scalar_(fmt::format("{}", value)) {}
 
 void Json::write(std::string& out, std::size_t indent) const {
   if (kind_ == Kind::scalar) {
-    out += scalar_;
+    for (const char each : scalar_) {
+      out += each;
+      if (each == '\n') out.append(indent * 2, ' ');  // in a text from encoded()
+    }
     return;
   }
   out.push_back(kind_ == Kind::array ? '[' : '{');

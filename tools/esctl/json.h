@@ -26,6 +26,12 @@ class Json {
 
   [[nodiscard]] static Json array() { return Json(Kind::array); }
   [[nodiscard]] static Json object() { return Json(Kind::object); }
+  // Wraps a text that is already JSON.
+  [[nodiscard]] static Json encoded(std::string text) {
+    Json json;
+    json.scalar_ = std::move(text);
+    return json;
+  }
 
   // Appends an item to an array.
   Json& push(Json item) {

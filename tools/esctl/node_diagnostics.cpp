@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "esc/base/wall_clock.h"
+#include "esc/client/latency_json.h"
 #include "esc/client/transactions.h"
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/describe_log_dirs.h"
@@ -57,6 +58,7 @@ class DiagnosticsCollector {
     add_details("end-offsets.json", topics, &DiagnosticsCollector::offsets<wire::kLatestTimestamp>);
     add_details("group-lag.json", groups, &DiagnosticsCollector::group_lag);
     add_details("group-members.json", groups, &DiagnosticsCollector::group_members);
+    add_slow_requests();  // this comes last, because a stalled disk blocks it
   }
 
  private:
@@ -143,8 +145,9 @@ class DiagnosticsCollector {
       node_.files[file] = fmt::format("[\n  {}]\n", fmt::join(items.texts, ",\n  "));
   }
 
-  Result<Reply<wire::NodeStatusResponse>> fetch_section(std::int32_t bit) {
-    auto reply = call<wire::NodeStatusResponse>(wire::NodeStatusRequest{.sections = bit});
+  Result<Reply<wire::NodeStatusResponse>> fetch_section(std::int32_t bit, const wire::SlowQuery& query = {}) {
+    auto reply =
+        call<wire::NodeStatusResponse>(wire::NodeStatusRequest{.sections = bit, .slow_query = query});
     if (!reply) return reply;
     const wire::NodeStatusResponse& status = reply->message;
     if (status.error_code == wire::ErrorCode::cluster_authorization_failed || status.denied_sections != 0)
@@ -172,6 +175,17 @@ class DiagnosticsCollector {
   void add_document(const char* file, std::int32_t bit) {
     add(file, fetch_section(bit), [](const wire::NodeStatusResponse& status) {
       return std::string(status.documents.empty() ? "" : as_text(status.documents[0].content));
+    });
+  }
+
+  void add_slow_requests() {
+    constexpr WallMs kRangeMs = 86'400'000;
+    const char* const file = "slow-requests.json";
+    const wire::SlowQuery query{.from_ms = wall_ms() - kRangeMs, .timelines = 200};
+    add(file, fetch_section(section::kSlowRequests, query), [&](const wire::NodeStatusResponse& status) {
+      note(file, status_of(status.slow_error));
+      const client::NodeReport response{.id = status.node_id, .status = &status};
+      return json_text(client::merge_slow_requests(query, {&response, 1}), client::JsonLayout::indented);
     });
   }
 

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <future>
 #include <set>
 
 #include "canary.h"
@@ -148,16 +149,15 @@ bool counts(const GroupReport& group, std::int32_t node) {
   return group.voters.empty() || std::ranges::find(group.voters, node) != group.voters.end();
 }
 
-}  // namespace
-
-NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline) {
+NodeReport query_node(std::int32_t id, const std::string& address, const wire::NodeStatusRequest& request,
+                      Deadline deadline) {
   NodeReport node{.id = id, .address = address};
-  auto client = connect_to(address, std::min(deadline, Clock::now() + kNodeTimeout));
+  auto client = connect_to(address, deadline);
   if (!client) {
     node.failure = client.error().message;
     return node;
   }
-  auto reply = client->call<wire::NodeStatusResponse>(wire::NodeStatusRequest{});
+  auto reply = client->call<wire::NodeStatusResponse>(request);
   if (!reply) {
     node.failure = reply.error().message;
     return node;
@@ -175,6 +175,25 @@ NodeReport report_node(std::int32_t id, const std::string& address, Deadline dea
   for (const auto& group : reply->message.groups) node.groups.push_back(group_report(group));
   node.told = std::make_shared<const Reply<wire::NodeStatusResponse>>(std::move(*reply));
   return node;
+}
+
+}  // namespace
+
+NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline) {
+  return query_node(id, address, {}, std::min(deadline, Clock::now() + kNodeTimeout));
+}
+
+std::vector<NodeReport> query_nodes(const ClusterReport& cluster, const wire::NodeStatusRequest& request,
+                                    Deadline deadline) {
+  std::vector<std::future<NodeReport>> running;
+  for (const NodeReport& node : cluster.nodes) {
+    running.push_back(std::async(std::launch::async, [&node, &request, deadline] {
+      return node.answered() ? query_node(node.id, node.address, request, deadline) : node;
+    }));
+  }
+  std::vector<NodeReport> nodes;
+  for (auto& each : running) nodes.push_back(each.get());
+  return nodes;
 }
 
 std::size_t ClusterReport::groups() const {
@@ -253,15 +272,26 @@ Result<ClusterReport> report_cluster(const Bootstrap& bootstrap, Deadline deadli
   return std::move(better->report);
 }
 
-client::Health evaluate(const ClusterReport& report) {
-  std::vector<client::NodeReport> words;
-  for (const NodeReport& node : report.nodes) {
-    words.push_back({.id = node.id,
-                     .status = node.told == nullptr ? nullptr : &node.told->message,
-                     .failure = node.failure.substr(0, node.failure.find(". ")),
-                     .heard_ms = node.heard_ms});
+std::vector<client::NodeReport> responses_of(const std::vector<NodeReport>& nodes) {
+  std::vector<client::NodeReport> responses;
+  for (const NodeReport& node : nodes) {
+    responses.push_back({.id = node.id,
+                         .status = node.told == nullptr ? nullptr : &node.told->message,
+                         .failure = node.failure.substr(0, node.failure.find(". ")),
+                         .heard_ms = node.heard_ms});
   }
-  return client::evaluate_health(words);
+  return responses;
+}
+
+std::string missing_nodes_text(const client::MissingNodes& missing) {
+  std::string text;
+  for (const auto& [node, reason] : missing)
+    text += fmt::format("The requests of node {} are missing: {}.\n", node, reason);
+  return text;
+}
+
+client::Health evaluate(const ClusterReport& report) {
+  return client::evaluate_health(responses_of(report.nodes));
 }
 
 bool caught_up(const ClusterReport& report) {

@@ -9,6 +9,7 @@
 
 #include "cluster_client.h"
 #include "esc/client/health.h"
+#include "esc/client/missing_nodes.h"
 #include "esc/wire/api/node_status.h"
 
 namespace esc::esctl {
@@ -94,6 +95,14 @@ struct ClusterReport {
 // Gets the node list from any node, and then queries all nodes. Fails only if none responds. If the first
 // node has been removed, its list is stale, so the list of the leader of Raft group 0 is used.
 [[nodiscard]] Result<ClusterReport> report_cluster(const Bootstrap& bootstrap, Deadline deadline);
+
+// Sends a request for optional sections to those nodes that have responded before, in parallel.
+[[nodiscard]] std::vector<NodeReport> query_nodes(const ClusterReport& cluster,
+                                                  const wire::NodeStatusRequest& request, Deadline deadline);
+// The result points into `nodes`.
+[[nodiscard]] std::vector<client::NodeReport> responses_of(const std::vector<NodeReport>& nodes);
+// Returns one line for each node.
+[[nodiscard]] std::string missing_nodes_text(const client::MissingNodes& missing);
 
 [[nodiscard]] client::Health evaluate(const ClusterReport& report);
 

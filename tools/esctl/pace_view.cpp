@@ -152,7 +152,8 @@ std::string pace_text(const std::vector<NodePace>& paces, const std::vector<std:
   }
   return text + "\n" + table.text() +
          "\nTimes are averages over --seconds. NON-DISK is the part of PRODUCE that was spent in queues,\n"
-         "on the network and at followers. LAG counts Raft entries.\n";
+         "on the network and at followers. LAG counts Raft entries.\n"
+         "To see why past requests were slow, run esctl cluster slow --since 1h\n";
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 places = {'bindir': get_option('prefix') / get_option('bindir'), 'sysconfdir': get_option('prefix') / get_option('sysconfdir')}
 unit_directory = get_option('prefix') / 'lib' / 'systemd' / 'system'
 configure_file(input: 'escd.service.in', output: 'escd.service', configuration: places, install_dir: unit_directory)
+configure_file(input: 'escd-tune.service.in', output: 'escd-tune.service', configuration: places, install_dir: unit_directory)
 install_data('escd.conf', install_dir: get_option('prefix') / 'lib' / 'sysusers.d')
 # The script never overwrites an existing configuration file.
 meson.add_install_script('install_config', meson.current_source_dir() / 'escd.toml', places['sysconfdir'] / 'escd' / 'escd.toml')

@@ -127,6 +127,32 @@ def main_process(machine: Machine) -> str:
     return machine.run("systemctl", "show", "--property=MainPID", "--value", "escd").strip()
 
 
+def tune_and_remove(machine: Machine) -> None:
+    """Checks that the unit repeats the tuning and that the removal undoes it.
+
+    The root shares this machine's kernel, so a wrapper directs both to a copy. The journal outside the copy is empty, so escd rejects it.
+    """
+    setting, journal = "/copy/proc/sys/net/core/somaxconn", "/var/lib/escd-tune/journal.json"
+    machine.run("systemd-analyze", "verify", "escd-tune.service")
+    assert machine.shell("systemctl is-active escd-tune || true") == "inactive\n", "the unit ran on a host that is not tuned"
+    machine.run("install", "/dev/stdin", "/usr/sbin/escd", text='#!/bin/sh\nexec /usr/bin/escd "$@" --root /copy\n')
+    machine.shell(f"""
+        put() {{ mkdir -p "$(dirname "$1")"; echo "$2" >"$1"; }}
+        put /copy/sys/devices/system/cpu/cpu0/topology/core_cpus 1; put /copy/sys/devices/system/cpu/online 0
+        put /copy/proc/sys/kernel/random/boot_id first; put {setting} 128
+        /usr/sbin/escd tune apply
+        put /copy/proc/sys/kernel/random/boot_id second; put {setting} 256; put {journal} ''
+        sed s,/usr/bin/,/usr/sbin/, /usr/lib/systemd/system/escd-tune.service >/run/systemd/system/escd-tune.service
+        systemctl daemon-reload; systemctl stop escd; systemctl start escd""")
+    assert machine.run("cat", setting) == "4096\n", "the unit has not repeated the tuning"
+    process = Path("/proc") / main_process(machine)
+    machine.run("test", "-e", f"{process}/exe")
+    machine.run("apt-get", "remove", "--yes", "escd")
+    machine.run("test", "!", "-e", str(process))
+    assert machine.run("cat", setting) == "256\n", "the removal has not undone the tuning"
+    machine.run("rm", "/usr/sbin/escd", "/run/systemd/system/escd-tune.service", journal)
+
+
 def install(machine: Machine, package: str) -> None:
     machine.run("env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "--yes", f"/root/{package}")
 
@@ -153,16 +179,14 @@ def use(machine: Machine) -> None:
     check_events(machine)
     assert SETTING in machine.run("cat", CONFIGURATION), "an upgrade has changed the configuration"
 
-    process = Path("/proc") / main_process(machine)
-    machine.run("test", "-e", f"{process}/exe")
-    machine.run("apt-get", "remove", "--yes", "escd")
-    machine.run("test", "!", "-e", str(process))
+    tune_and_remove(machine)
     install(machine, "newer.deb")
     machine.run("systemctl", "start", "escd")
     check_events(machine)
     machine.run("apt-get", "purge", "--yes", "escd")
     left = machine.shell(f"ls /usr/bin/escd {CONFIGURATION} /etc/systemd/system/multi-user.target.wants/escd.service 2>/dev/null || true")
     assert left == "", f"left behind: {left}"
+    machine.run("test", "!", "-e", "/var/lib/escd-tune")
     machine.run("test", "-e", "/var/lib/escd/node.toml")
 
 

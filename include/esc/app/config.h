@@ -46,6 +46,7 @@ struct NodeConfig {
   NodeId id{1};            // 1..2^31-1, unique in the cluster
   std::string name;        // display name; the host name if empty
   std::string cluster_id;  // if empty, the id is read from the data directory or generated at first start
+  std::int64_t latency_budget_us = 0;
 };
 
 // One entry of cluster.nodes. All nodes that bootstrap a cluster must have the same list.
@@ -385,6 +386,9 @@ struct ConfigSources {
       profile{};  // name of a built-in profile, or a path (contains '/' or ends in .toml)
   std::vector<Override> overrides{};
   bool only_shown = false;  // the configuration is only printed, so data_dir is optional
+  // Only the directories and the CPU placement are used, so secret files are not read and validate() is not
+  // called.
+  bool only_for_tuning = false;
 };
 
 // Reads, merges and validates the sources. The error message has one line for each problem, with the file,
@@ -416,13 +420,31 @@ struct ChangedSetting {
 [[nodiscard]] std::vector<std::string_view> builtin_profile_names();
 [[nodiscard]] std::optional<std::string_view> builtin_profile(std::string_view name);
 
-enum class Action : std::uint8_t { run, print_plan, check_config, print_config, force_sole_voter, doctor };
+enum class Action : std::uint8_t {
+  run,
+  print_plan,
+  check_config,
+  print_config,
+  force_sole_voter,
+  doctor,
+  tune
+};
+
+// The command and options of `escd tune`.
+struct TuneArguments {
+  std::string command;  // "plan", "apply", "verify", "undo" or "status"
+  std::vector<std::string> without;
+  bool boot = false;
+  bool repeat = false;
+  std::string root;  // empty for this machine
+};
 
 struct CommandLine {
   Action action = Action::run;
-  bool json = false;              // --output json, for print_plan and doctor
+  bool json = false;              // --output json, for print_plan, doctor and tune
   std::string confirmed_cluster;  // the cluster id that confirms force_sole_voter
   ConfigSources sources;
+  TuneArguments tune;
 };
 
 // The result of a command line that runs no action. The caller prints `text` and exits with `code`.

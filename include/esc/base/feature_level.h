@@ -55,6 +55,8 @@ inline constexpr std::array kFeatureLevelChanges = {
                        "the host of an ACL can be a CIDR range, and every ACL that Kafka accepts is stored"},
     FeatureLevelChange{FeatureLevel(4), "logging out of the console ends the session on all nodes"},
     FeatureLevelChange{FeatureLevel(4), "a leader sends only as much as each follower has memory for"},
+    FeatureLevelChange{FeatureLevel(4),
+                       "topics and nodes can have a latency budget (produce.latency.budget.ms)"},
 };
 
 }  // namespace esc

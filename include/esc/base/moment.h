@@ -20,8 +20,8 @@ namespace esc {
 [[nodiscard]] std::optional<std::int64_t> parse_moment(std::string_view text, std::int64_t now_ms);
 
 // Converts a topic setting with a unit to the number that the server expects. "7d" becomes 604800000 for a
-// key ending in .ms, and "64MiB" becomes 67108864 for one ending in .bytes. Other values are returned
-// unchanged.
+// key ending in .ms, and "64MiB" becomes 67108864 for one ending in .bytes. A latency budget can have a
+// fraction, so "500us" becomes 0.5. Other values are returned unchanged.
 [[nodiscard]] std::string plain_setting(std::string_view key, std::string_view value);
 
 // Formats a duration, such as "3 s", "5 min" or "2 days".

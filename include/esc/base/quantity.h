@@ -19,6 +19,10 @@ inline constexpr std::string_view kSizeUnits = "B, KiB, MiB, GiB, TiB, kB, MB, G
 [[nodiscard]] std::optional<std::int64_t> parse_duration(std::string_view text, std::int64_t unit_ns);
 inline constexpr std::string_view kDurationUnits = "us, ms, s, min, h, d";
 
+// These functions convert between microseconds and milliseconds with up to three decimals, such as "0.25".
+[[nodiscard]] std::optional<std::int64_t> parse_milliseconds(std::string_view text);
+[[nodiscard]] std::string format_milliseconds(std::int64_t microseconds);
+
 // Parses a signed integer. Returns nullopt if the text contains anything else.
 [[nodiscard]] std::optional<std::int64_t> parse_integer(std::string_view text);
 

@@ -1,6 +1,6 @@
 // Broker serves the Kafka protocol on one core. It owns the shared state (CoreContext), the client requests
-// (RequestManager) and the other components, and polls them in each event loop iteration. API handlers and
-// calls from other cores reach the components through its accessors.
+// (RequestManager) and the other components, and polls them in each event loop iteration. API handlers
+// reach the components through its accessors. The components do not include this header.
 //
 // Threading: one core. Other cores reach it only through a Call (call.h).
 #pragma once
@@ -19,7 +19,7 @@ class Canaries;
 class Clients;
 class Controller;
 class Coordinators;
-class EndedWaits;
+class Fetches;
 class FetchSessions;
 class GroupMetrics;
 class CatalogWaiters;
@@ -34,6 +34,7 @@ class Quotas;
 class RecordReader;
 class ReplicaWatch;
 class Transactions;
+struct ProducePath;
 
 class Broker final : public replica::RaftGroupObserver {
  public:
@@ -78,33 +79,29 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] Quotas& quotas() { return *quotas_; }
   // The controller is active only on the core of Raft group 0.
   [[nodiscard]] Controller& controller() { return *controller_; }
-  [[nodiscard]] MetadataReceiver& metadata_receiver() { return *metadata_receiver_; }
   [[nodiscard]] Coordinators& coordinators() { return *coordinators_; }
   [[nodiscard]] Transactions& transactions() { return *transactions_; }
   [[nodiscard]] CatalogWaiters& catalog_waiters() { return *catalog_waiters_; }
   [[nodiscard]] LeaderHints& leader_hints() { return *leader_hints_; }
-  [[nodiscard]] ProduceQueue& produce_queue() { return *produce_queue_; }
-  [[nodiscard]] ProducerIds& producer_ids() { return *producer_ids_; }
-  [[nodiscard]] QuorumStatus& quorum_status() { return *quorum_status_; }
+  [[nodiscard]] const ProducePath& produce_path() const { return *produce_path_; }
   [[nodiscard]] ReplicaWatch& replica_watch() { return *replica_watch_; }
-  [[nodiscard]] RecordReader& record_reader() { return *record_reader_; }
   [[nodiscard]] FetchSessions& fetch_sessions() { return *fetch_sessions_; }
-  [[nodiscard]] EndedWaits& ended_waits() { return *ended_waits_; }
-  [[nodiscard]] AuditTopic& audit_topic() { return *audit_topic_; }
-  [[nodiscard]] Canaries& canaries() { return *canaries_; }
 
  private:
+  template <class Component>
+  struct Find;
+  template <class Component>
+  friend Component& component_of(Broker& broker);
+
   // Publishes the leader of a Raft group to every core. `leader` is 0 if it is unknown. This node is
   // published as the leader only after it is ready to assign offsets.
   void announce_leader(RaftGroupId group, NodeId leader, Term term);
 
   CoreContext context_;
-  RequestManager request_manager_;
-  std::unique_ptr<Clients> clients_;
-  std::unique_ptr<Authenticator> authenticator_;
   std::unique_ptr<Quotas> quotas_;
+  RequestManager request_manager_;
+  std::unique_ptr<Authenticator> authenticator_;
   std::unique_ptr<Controller> controller_;
-  std::unique_ptr<MetadataReceiver> metadata_receiver_;
   std::unique_ptr<Coordinators> coordinators_;
   std::unique_ptr<Transactions> transactions_;
   std::unique_ptr<CatalogWaiters> catalog_waiters_;
@@ -113,13 +110,16 @@ class Broker final : public replica::RaftGroupObserver {
   // that `canaries_` owns.
   std::unique_ptr<Canaries> canaries_;
   std::unique_ptr<ProduceQueue> produce_queue_;
-  std::unique_ptr<EndedWaits> ended_waits_;
+  std::unique_ptr<Fetches> fetches_;
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<QuorumStatus> quorum_status_;
   std::unique_ptr<RecordReader> record_reader_;
   std::unique_ptr<ReplicaWatch> replica_watch_;
   std::unique_ptr<GroupMetrics> group_metrics_;
   std::unique_ptr<FetchSessions> fetch_sessions_;
+  std::unique_ptr<ProducePath> produce_path_;
+  std::unique_ptr<Clients> clients_;
+  std::unique_ptr<MetadataReceiver> metadata_receiver_;
   std::unique_ptr<AuditTopic> audit_topic_;
   std::unique_ptr<LimitSurvey> limit_survey_;
 };

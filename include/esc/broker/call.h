@@ -1,9 +1,20 @@
 // Asynchronous calls between cores. The sender passes a pointer to a Call, so the object is never copied. The
 // target core has exclusive access to the object until it replies, and then access returns to the origin
 // core.
+//
+//   router.call<&ProducerIds::enqueue, &AuditTopic::on_producer_id>(core, call);
+//
+// The signature of a callback names the component that it needs on the core where it runs:
+//
+//   void Component::callback(SomeCall&)
+//   void callback(Component&, SomeCall&)
+//   void callback(SomeCall&)
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <memory>
+#include <type_traits>
 
 #include "esc/base/ids.h"
 #include "esc/base/intrusive_list.h"
@@ -14,7 +25,28 @@ namespace esc::broker {
 class Broker;
 class Gather;
 
-struct Call : ListNode<Call> {
+// Returns a component of the broker. broker.cpp lists the components that callbacks may name.
+template <class Component>
+Component& component_of(Broker& broker);
+
+// These declarations only serve to deduce the component from the signature of a callback.
+template <class Component, class Argument>
+Component* named_component(void (Component::*)(Argument&));
+template <class Component, class Argument>
+Component* named_component(void (*)(Component&, Argument&));
+
+// Runs `callback` with the component that its signature names.
+template <auto callback, class Argument>
+void with_component([[maybe_unused]] Broker& broker, Argument& argument) {
+  if constexpr (std::is_invocable_v<decltype(callback), Argument&>) {
+    callback(argument);
+  } else {
+    using Component = std::remove_pointer_t<decltype(named_component(callback))>;
+    std::invoke(callback, component_of<Component>(broker), argument);
+  }
+}
+
+struct Call {
   // Runs on the target core. The target must eventually pass the call to Router::reply(), either inside this
   // function or later.
   void (*run)(Call&, Broker& target) = nullptr;
@@ -36,28 +68,61 @@ struct SideCall {
   // True if an unauthenticated client can trigger this work. If the node has a TLS handshake thread, such
   // work runs there, so that it cannot delay the processing of records on the side thread.
   bool unauthenticated = false;
+  // Selects the one thread that may wait for the disk. Its calls run in order.
+  bool on_file_thread = false;
 };
 
-// The heap state of calls for which no component waits. See Router::keep().
-struct DetachedCalls : ListNode<DetachedCalls> {
-  virtual ~DetachedCalls() = default;
+// The base of a heap object that has calls in flight. The origin's Router owns it during that time.
+struct RouterOwned : ListNode<RouterOwned> {
+  virtual ~RouterOwned() = default;
 };
 
 // Delivers calls between the cores of a node. Calls from one core to another arrive in order. If a core calls
-// itself, `run` executes inside send() and `done` inside reply().
+// itself, `run` executes inside call() and `done` inside reply().
 class Router {
  public:
   virtual ~Router() {
-    detached_.for_each([](DetachedCalls& calls) {
-      calls.unlink();
-      delete &calls;
-    });
+    owned_.for_each([](RouterOwned& object) { reclaim(object).reset(); });
   }
-  // Frees `calls` if the node stops before the last reply, whose handler otherwise unlinks and frees them.
-  void keep(DetachedCalls& calls) { detached_.push_back(calls); }
-  virtual void send(Call& call) = 0;   // sets `origin`; the caller must set `target`
+
+  // Runs the callback `run` on `target`, and the callback `done` on this core after the reply.
+  template <auto run, auto done, class C>
+  void call(CoreId target, C& sent) {
+    sent.target = target;
+    sent.run = &deliver<run, C, Call>;
+    sent.done = &deliver<done, C, Call>;
+    send(sent);
+  }
+  // This overload owns the call and frees it after `done`.
+  template <auto run, auto done, class C>
+  void call(CoreId target, std::unique_ptr<C> sent) {
+    call<run, &finish_owned<done, C>>(target, keep(std::move(sent)));
+  }
+  // Runs `run(sent)` on a side thread, and then the callback `done` on this core.
+  template <auto run, auto done, class C>
+  void call_side_thread(C& sent) {
+    sent.run = [](SideCall& base) { run(static_cast<C&>(base)); };
+    sent.done = &deliver<done, C, SideCall>;
+    send_to_side_thread(sent);
+  }
+  template <auto run, auto done, class C>
+  void call_side_thread(std::unique_ptr<C> sent) {
+    call_side_thread<run, &finish_owned<done, C>>(keep(std::move(sent)));
+  }
+
+  // Owns the object until reclaim(). If the node stops first, the router frees the object after the broker.
+  template <class T>
+  T& keep(std::unique_ptr<T> object) {
+    owned_.push_back(*object);
+    return *object.release();
+  }
+  template <class T>
+  [[nodiscard]] static std::unique_ptr<T> reclaim(T& object) {
+    static_cast<RouterOwned&>(object).unlink();
+    return std::unique_ptr<T>(&object);
+  }
+
   virtual void reply(Call& call) = 0;  // must be called on the target core
-  virtual void send_to_side_thread(SideCall& call) = 0;
   // Returns the wall-clock time, derived from the clocks of all reachable nodes.
   [[nodiscard]] virtual WallMs time() const = 0;
   [[nodiscard]] virtual std::uint32_t cores() const = 0;
@@ -66,7 +131,20 @@ class Router {
   [[nodiscard]] virtual CoreId core_of(RaftGroupId id) const = 0;
 
  private:
-  IntrusiveList<DetachedCalls> detached_;
+  virtual void send(Call& call) = 0;  // sets `origin`
+  virtual void send_to_side_thread(SideCall& call) = 0;
+
+  template <auto callback, class C, class Base>
+  static void deliver(Base& base, Broker& broker) {
+    with_component<callback>(broker, static_cast<C&>(base));
+  }
+  template <auto done, class C>
+  static void finish_owned(Broker& origin, C& sent) {
+    const std::unique_ptr<C> owned = reclaim(sent);
+    with_component<done>(origin, *owned);
+  }
+
+  IntrusiveList<RouterOwned> owned_;
 };
 
 }  // namespace esc::broker

@@ -16,6 +16,7 @@
 #include "esc/auth/authorizer.h"
 #include "esc/base/feature_level.h"
 #include "esc/broker/topic_settings.h"
+#include "esc/flight/timeline.h"
 #include "esc/replica/catalog.h"
 #include "esc/replica/node_record.h"
 
@@ -24,6 +25,7 @@ namespace esc::broker {
 struct TopicView {
   const replica::Topic* topic = nullptr;
   TopicSettings settings;
+  flight::TopicHash hash = flight::kAllTopics;
 };
 
 struct ClusterChange {
@@ -79,6 +81,7 @@ class ClusterView {
     ++topics_version_;
     if (change.removed) {
       views_.erase(change.topic);
+      names_.erase(flight::hash_topic(change.topic));
     } else {
       view_topic(*catalog_.find(std::string_view(change.topic)));
     }
@@ -106,6 +109,11 @@ class ClusterView {
   [[nodiscard]] const TopicView* find(const replica::TopicId& id) const {
     const replica::Topic* topic = catalog_.find(id);
     return topic == nullptr ? nullptr : find(std::string_view(topic->name));
+  }
+  // Returns an empty string if no topic has this hash.
+  [[nodiscard]] std::string_view topic_name(flight::TopicHash hash) const {
+    const auto found = names_.find(hash);
+    return found == names_.end() ? std::string_view() : found->second;
   }
   // Returns the partition with this Kafka partition index, or null if there is none.
   [[nodiscard]] static const replica::PartitionAssignment* partition(const TopicView* topic,
@@ -247,6 +255,7 @@ class ClusterView {
   void order_leaders();
   void refresh() {
     views_.clear();
+    names_.clear();
     for (const auto& [name, topic] : catalog_.topics()) view_topic(topic);
   }
   void view_topic(const replica::Topic& topic);
@@ -256,6 +265,7 @@ class ClusterView {
   TopicSettings defaults_;
   replica::Catalog catalog_;
   std::map<std::string, TopicView, std::less<>> views_;
+  std::map<flight::TopicHash, std::string_view> names_;  // points to the keys of `views_`
   std::uint64_t topics_version_ = 1;
   TopicCount topic_count_;
   auth::Authorizer authorization_;

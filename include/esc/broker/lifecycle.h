@@ -6,9 +6,12 @@
 
 #include <optional>
 
-#include "esc/broker/broker.h"
+#include "esc/base/units.h"
+#include "esc/replica/catalog.h"
 
 namespace esc::broker {
+
+class Broker;
 
 // Sets `port` as the advertised port on every core, unless the configuration specifies an advertised port.
 void announce_port(Broker& broker, std::uint16_t port);

@@ -20,6 +20,10 @@
 #include "esc/replica/node_record.h"
 #include "esc/txn/options.h"
 
+namespace esc::flight {
+class CoreRecorder;
+}  // namespace esc::flight
+
 namespace esc::obs {
 class HttpUsage;
 }
@@ -148,7 +152,9 @@ struct BrokerOptions {
   std::uint64_t fetch_session_bytes = 36 * kMiB;
   // The maximum number of connections per core, or 0 if it is unknown. The event loop enforces this limit.
   std::uint64_t connections_max = 0;
-  obs::HttpUsage* http_usage = nullptr;         // null if this core does not report the HTTP limits
+  obs::HttpUsage* http_usage = nullptr;      // null if this core does not report the HTTP limits
+  flight::CoreRecorder* recorder = nullptr;  // optional
+  Nanos latency_budget = 0;                  // the node's p99 budget for Produce requests; 0 if there is none
   const ProcessInspector* inspector = nullptr;  // null in the simulator
   std::uint32_t topics_max = 10'000;
   std::uint32_t partitions_max = 100'000;

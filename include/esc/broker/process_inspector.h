@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "esc/base/ids.h"
+#include "esc/flight/report.h"
 #include "esc/wire/api/node_status.h"
 
 namespace esc::broker {
@@ -22,6 +24,14 @@ class ProcessInspector {
   // the cluster's nodes.
   [[nodiscard]] virtual std::string document(std::int32_t section,
                                              std::span<const std::int32_t> nodes) const = 0;
+
+  // Returns false if too many reports are pending. Otherwise, one call of slow_requests() must follow. Any
+  // core may call it.
+  [[nodiscard]] virtual bool reserve_report() const = 0;
+  // A data core must not call the following functions. See esc/flight/recorder.h.
+  [[nodiscard]] virtual flight::Report slow_requests(const flight::Query& query) const = 0;
+  [[nodiscard]] virtual std::vector<flight::BudgetUse> budgets() const = 0;
+  virtual void set_budgets(std::vector<flight::BudgetUse> budgets) const = 0;
 };
 
 }  // namespace esc::broker

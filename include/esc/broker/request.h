@@ -12,6 +12,7 @@
 #include "esc/broker/client_identity.h"
 #include "esc/broker/memory_queue.h"
 #include "esc/broker/request_memory.h"
+#include "esc/flight/timeline.h"
 #include "esc/io/clock.h"
 #include "esc/io/net.h"
 #include "esc/wire/message.h"
@@ -21,11 +22,15 @@ namespace esc::broker {
 class Broker;
 class Connection;
 struct LeaderHint;
+struct Request;
+
+// The handler of an API, or a later step of that handler.
+using Handler = void (*)(Broker&, Request&);
 
 struct Request : ListNode<Request> {
   static constexpr std::size_t kDataBuffersMax = 72;
 
-  Broker* broker = nullptr;
+  Broker* broker = nullptr;          // the first argument of each Handler
   Connection* connection = nullptr;  // null after the connection closes; no response is sent then
   wire::Request header;              // views into the frame
   ByteView frame;                    // the request's bytes, without the size prefix
@@ -36,16 +41,17 @@ struct Request : ListNode<Request> {
   void* state = nullptr;             // the handler's state, allocated in `memory`
   Nanos started = 0;
   io::Timer timer;
+  flight::Timeline timeline;
 
   ResponseBuffer answer;
   FixedVector<ByteSpan, kDataBuffersMax>
       data;  // Buffers from the response pool that hold fetched records. The response points into them.
   // The list of partitions for which the response must name the current leader (see leader_hints.h).
   LeaderHint* pending_leader_hints = nullptr;
-  MemoryWaiter memory_waiter;  // the queue entry while the request waits for `data` buffers
-  void (*when_memory)(Broker&, Request&) = nullptr;  // retries the allocation of those buffers
+  MemoryWaiter memory_waiter;     // the queue entry while the request waits for `data` buffers
+  Handler when_memory = nullptr;  // retries the allocation of those buffers
   // If set, this is called when the request becomes the oldest pending request of its connection.
-  void (*when_first)(Broker&, Request&) = nullptr;
+  Handler when_first = nullptr;
   bool is_bare_token = false;  // the frame is a SASL token without a request header (SaslHandshake 0)
   bool complete = false;       // the handler has finished
   bool respond = true;         // false if no response is sent, as for acks=0
@@ -53,7 +59,7 @@ struct Request : ListNode<Request> {
   bool reset_after = false;    // close with a TCP reset, so the client stops waiting for a response
   // A callback that sends the response to the node `for_node`. It is set only if that node forwarded the
   // request (see catalog_waiters.h).
-  void (*pass_back)(Broker&, Request&) = nullptr;
+  Handler pass_back = nullptr;
   NodeId for_node;
   std::uint64_t for_tag = 0;
 

@@ -20,6 +20,8 @@
 
 namespace esc::broker {
 
+class Quotas;
+
 class RequestManager {
  public:
   // If the last event loop iteration began at least this long ago, the process may have been paused and may
@@ -27,10 +29,8 @@ class RequestManager {
   // leader change first. An election takes longer than this, so a shorter pause cannot hide one.
   static constexpr Nanos kPause = 50 * kMillisecond;
 
-  // The function that selects and runs the handler of a request.
-  using Serve = void (*)(Broker&, Request&);
-  // `broker` is only passed on to the handlers.
-  RequestManager(CoreContext& context, Broker& broker, Serve serve);
+  // `serve` selects and runs the handler of a request. `broker` is only passed on to the handlers.
+  RequestManager(CoreContext& context, Quotas& quotas, Broker& broker, Handler serve);
   RequestManager(const RequestManager&) = delete;
   RequestManager& operator=(const RequestManager&) = delete;
 
@@ -73,7 +73,7 @@ class RequestManager {
   // should call wait_for_response_memory().
   [[nodiscard]] ByteSpan allocate_records(Request& request, std::size_t bytes);
   void free_records(Request& request);
-  void wait_for_response_memory(Request& request, void (*retry)(Broker&, Request&));
+  void wait_for_response_memory(Request& request, Handler retry);
 
   [[nodiscard]] bool is_in_debt() const { return request_pool_.in_debt() || response_pool_.in_debt(); }
   [[nodiscard]] bool is_short_of_memory() const {
@@ -115,8 +115,9 @@ class RequestManager {
   std::uint32_t begin_waiting();
 
   CoreContext& context_;
+  Quotas& quotas_;
   Broker& broker_;
-  const Serve serve_;
+  const Handler serve_;
   BufferPool request_pool_;
   BufferPool response_pool_;
   std::vector<std::unique_ptr<Request[]>> slabs_;

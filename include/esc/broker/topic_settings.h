@@ -53,6 +53,7 @@ struct TopicSettings {
   std::int64_t gzip_level = wire::CompressionSettings::kGzipLevel;
   std::int64_t lz4_level = wire::CompressionSettings::kLz4Level;
   std::int64_t zstd_level = wire::CompressionSettings::kZstdLevel;
+  Nanos latency_budget = 0;  // the p99 budget for Produce requests; 0 if there is none
   // The node's upper bound for max.message.bytes. It cannot be set on a topic.
   std::int64_t message_bytes_limit = 1'048'588;
 

@@ -76,6 +76,9 @@ class Net : public Streams {
   // Returns the number of bytes that the kernel has queued but not yet sent, for example because the peer's
   // receive window is full. Makes a system call.
   [[nodiscard]] virtual std::uint64_t unsent_bytes(ConnectionId) { return 0; }
+  // Returns a lower bound of how long the input of this iteration had waited in the kernel. Only a delay of
+  // 10 ms or more is detected.
+  [[nodiscard]] virtual Nanos input_delay(ConnectionId) { return 0; }
   // Returns the subject of the peer's verified certificate as a DER-encoded X.501 Name, or an empty string if
   // the peer presented none. The subject is available from the first on_received() call.
   [[nodiscard]] virtual std::string peer_subject(ConnectionId) { return {}; }

@@ -27,6 +27,10 @@
 #include "esc/base/units.h"
 #include "esc/io/loop.h"
 
+namespace esc::flight {
+class CoreRecorder;
+}  // namespace esc::flight
+
 namespace esc::obs {
 class Counter;
 class Gauge;
@@ -76,6 +80,7 @@ struct LoopOptions {
   Nanos poll_cards = 0;
   // An optional metric that is 1 while the loop has a network card to busy-poll.
   obs::Gauge* polls_card = nullptr;
+  flight::CoreRecorder* recorder = nullptr;  // optional; must outlive the loop
   Port* port = nullptr;  // optional datagram port, polled in every iteration; must outlive the loop
 };
 

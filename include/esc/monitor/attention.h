@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "esc/base/units.h"
+#include "esc/client/latency_budgets.h"
 #include "esc/client/transactions.h"
 #include "esc/monitor/cluster_summary.h"
 #include "esc/monitor/survey.h"
@@ -25,7 +26,7 @@ struct AttentionItem {
   std::string group{};  // the affected consumer group, if any
   std::optional<std::int32_t> node{};
   std::string transactional_id{};
-  std::string topic{};  // a topic that the affected transaction has written to
+  std::string topic{};  // the topic of a latency budget, or one that the affected transaction has written to
   // The topics on which the consumer group lags. Topics with unassigned partitions come first, and then those
   // with the largest lag.
   std::vector<std::pair<std::string, TopicLag>> topics{};
@@ -65,6 +66,9 @@ struct DiskCurve {
 // Reports a transaction that has been open for too long. Returns nullopt for any other.
 [[nodiscard]] std::optional<AttentionItem> evaluate_transaction(const client::Transaction& transaction,
                                                                 WallMs now);
+
+// Reports a latency budget that did not hold in the last hour.
+[[nodiscard]] std::optional<AttentionItem> evaluate_budget(const client::LatencyBudget& budget);
 
 // Wraps a message of client::Health in an item, without changing the text.
 [[nodiscard]] AttentionItem from_health(const std::string& sentence, Severity level);

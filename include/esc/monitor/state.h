@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "esc/async_client/kafka.h"
+#include "esc/client/latency_budgets.h"
 #include "esc/monitor/cluster_summary.h"
 #include "esc/monitor/local_node.h"
 #include "esc/monitor/names.h"
@@ -32,7 +33,7 @@ class State {
   [[nodiscard]] Task<Json> newest();
 
   // Returns the node reports that the last newest() used. They are valid until the next newest().
-  [[nodiscard]] std::vector<client::NodeReport> words() const;
+  [[nodiscard]] std::vector<client::NodeReport> words() const { return responses_of(nodes_); }
   // The state of a Raft group, as its leader reports it.
   struct RaftGroup {
     std::int32_t leader = -1;
@@ -46,8 +47,6 @@ class State {
   };
   [[nodiscard]] std::vector<RaftGroup> groups() const;
 
- private:
-  using Clock = std::chrono::steady_clock;
   struct Node {
     std::int32_t id = 0;
     std::string address;       // the node's Kafka address
@@ -56,8 +55,20 @@ class State {
     bool leaving = false;
     client::Reply<wire::NodeStatusResponse> status;  // empty if the node did not respond
     std::int64_t heard_ms = 0;                       // when the node responded
+    std::string failure{};                           // set only by query()
     [[nodiscard]] bool answers() const { return status.memory != nullptr; }
   };
+  // Requests optional sections from the nodes that responded to the last newest(). The result also has the
+  // other nodes. `only` selects one node, unless it is -1.
+  [[nodiscard]] Task<std::vector<Node>> query(wire::NodeStatusRequest request, Nanos within,
+                                              std::int32_t only = -1);
+  // The result points into `nodes`.
+  [[nodiscard]] static std::vector<client::NodeReport> responses_of(const std::vector<Node>& nodes);
+  // Queries the nodes of the last newest().
+  [[nodiscard]] Task<client::LatencyBudgets> latency_budgets();
+
+ private:
+  using Clock = std::chrono::steady_clock;
   // An entry in the list of recent changes.
   struct Event {
     std::int64_t at = 0;
@@ -66,8 +77,9 @@ class State {
 
   Task<void> refresh();
   Task<void> list_nodes();
-  // Requests the node's status, and then decrements `open`, the number of pending requests.
-  Task<void> ask(Node& node, std::size_t& open);
+  // Sets the status of each node that responds in time.
+  Task<void> ask_all(std::vector<Node*> nodes, wire::NodeStatusRequest request, Nanos within);
+  Task<void> ask(Node& node, wire::NodeStatusRequest request, Nanos within);
   void note_changes(const std::vector<RaftGroup>& groups);
   void note(std::string text);
   // Updates the cluster's record rate and this node's p99 produce latency.
@@ -84,8 +96,6 @@ class State {
   bool refreshing_ = false;
   bool hidden_ = false;  // true if the user lacks Describe on the cluster
   std::vector<Node> nodes_;
-  // The running ask() calls. They refer to nodes_, so this member must be destroyed before nodes_.
-  Tasks asking_;
 
   std::map<std::int32_t, bool> responded_;                  // whether each node responded last time
   std::vector<std::pair<std::int32_t, std::int64_t>> led_;  // each Raft group's last leader and term

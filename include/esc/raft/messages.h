@@ -57,6 +57,9 @@ struct AppendReply {
   Term hint_term{};         // follower's term at hint_index; lets the leader skip whole terms
   std::uint64_t round = 0;  // the request's round, or 0 if a disk completion triggered the reply
   std::optional<Window> window{};
+  // The time from the arrival of the entries at `durable` until they were durable, or 0 if it is not
+  // reported. Only the flight recorder uses it.
+  std::uint32_t write_us = 0;
 };
 
 // Heartbeats and their replies never wait for the disk. `round` is the sequence number of the leader's

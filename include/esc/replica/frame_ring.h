@@ -83,6 +83,7 @@ struct Frame : wal::FrameWrite {
   std::unique_ptr<std::byte, FreeApart> apart;
   std::uint64_t apart_bytes = 0;
   FrameState state = FrameState::open;
+  Nanos opened = 0;
   std::uint64_t first_serial = 0;
   std::uint32_t entries = 0;
   std::uint32_t unsettled = 0;  // entries whose `settled` is false

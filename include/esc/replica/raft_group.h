@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "esc/base/ids.h"
+#include "esc/flight/timeline.h"
 #include "esc/io/env.h"
 #include "esc/obs/log.h"
 #include "esc/peer/links.h"
@@ -103,6 +104,8 @@ class RaftGroup final {
   // Starts waiting for the entries passed to expect() to commit. It may be called at any time after expect().
   // `waiter.done` runs from do_work(), or from this call if the outcome is already known.
   void wait_committed(CommitWaiter& waiter);
+  // Returns the times of the frame that holds `index`. Call it while that commit completes a waiter.
+  [[nodiscard]] flight::FrameTimes frame_times(Index index) const;
   // Confirms leadership for a linearizable read (ReadIndex, Raft dissertation 6.4). `waiter.done` receives ok
   // once a majority has acknowledged a heartbeat sent after this call. The local state then includes every
   // write acknowledged before the call. If confirmation fails, `waiter.done` receives not_leader. The

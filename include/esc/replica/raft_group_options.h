@@ -17,6 +17,10 @@
 #include "esc/store/partition_log.h"
 #include "esc/wal/log.h"
 
+namespace esc::flight {
+class CoreRecorder;
+}  // namespace esc::flight
+
 namespace esc::replica {
 
 struct RaftGroupOptions {
@@ -67,6 +71,7 @@ struct RaftGroupOptions {
   std::string cluster_secret;
   std::string previous_cluster_secret;  // also accepted, unless empty
   peer::DatagramSetup datagram_path;
+  flight::CoreRecorder* recorder = nullptr;  // optional
   // The leader retains up to this much WAL for lagging followers. A follower further behind needs a snapshot.
   std::uint64_t retain_bytes = 256 * kMiB;
   // Leadership moves to the preferred leader once that node has kept up for this long. 0 disables

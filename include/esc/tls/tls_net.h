@@ -76,6 +76,7 @@ class TlsNet final : public io::Net {
   [[nodiscard]] std::uint64_t unsent_bytes(io::ConnectionId id) override {
     return inner_.unsent_bytes(inner_of(id));
   }
+  [[nodiscard]] Nanos input_delay(io::ConnectionId id) override { return inner_.input_delay(inner_of(id)); }
   [[nodiscard]] std::string peer_address(io::ConnectionId id) override {
     return inner_.peer_address(inner_of(id));
   }

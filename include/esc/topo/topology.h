@@ -9,6 +9,7 @@
 
 #include "esc/base/result.h"
 #include "esc/topo/cpu_set.h"
+#include "esc/topo/interrupts.h"
 
 namespace esc::topo {
 
@@ -45,7 +46,12 @@ struct Topology {
   std::optional<std::uint32_t> data_numa_node;    // NUMA node of the device that holds data_dir
   std::optional<std::uint32_t> wal_numa_node;     // NUMA node of the device that holds wal_dir
   std::optional<std::uint32_t> nic_numa_node;     // NUMA node of the listener's network interface
+  std::vector<Interrupt> io_interrupts;  // the interrupts of the network cards and of the node's disks
 
+  // Returns the CPUs that serve an interrupt in `io_interrupts` for other physical cores, if that interrupt
+  // cannot be moved. A queue for a single core does not count, because it completes only that core's
+  // requests.
+  [[nodiscard]] CpuSet fixed_interrupt_cpus() const;
   // Returns the CPUs that are online, in the affinity mask and in the cgroup's cpuset.
   [[nodiscard]] CpuSet allowed() const;
   // Returns the number of physical cores that have a CPU in `set`.
@@ -58,11 +64,12 @@ struct Topology {
 };
 
 struct TopologyQuery {
-  std::string data_dir{};     // optional; if it does not exist, its nearest existing parent is used
-  std::string wal_dir{};      // optional
-  std::string listen_host{};  // optional; the listener's IP address
-  std::string root{};         // prefix for /sys and /proc, which tests set to their own directory
-  std::string synthetic{};    // for tests, a machine in hwloc's notation, such as "pack:2 core:8 pu:2"
+  std::string data_dir{};       // optional; if it does not exist, its nearest existing parent is used
+  std::string wal_dir{};        // optional
+  std::string listen_host{};    // optional; the listener's IP address
+  std::string root{};           // prefix for /sys and /proc, which tests set to their own directory
+  std::string synthetic{};      // for tests, a machine in hwloc's notation, such as "pack:2 core:8 pu:2"
+  bool cpus_from_root = false;  // reads the CPUs below `root` too; requires that the process has one thread
 };
 
 // Adds the isolated CPUs (isolcpus=) to the process's affinity mask, because the kernel's default mask

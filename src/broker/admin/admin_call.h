@@ -11,12 +11,13 @@
 #include <vector>
 
 #include "admin_requests.h"
-#include "esc/broker/broker.h"
+#include "esc/broker/core_context.h"
+#include "esc/broker/request.h"
 #include "esc/replica/commit_waiter.h"
 
 namespace esc::broker {
 
-struct AdminCall : Call, ListNode<AdminCall> {
+struct AdminCall : Call, RouterOwned, ListNode<AdminCall> {
   using Finish = void (*)(Broker&, AdminCall&);
 
   AdminCall() = default;
@@ -80,7 +81,8 @@ struct AdminCall : Call, ListNode<AdminCall> {
 // retries. Call it if still_allowed() returns false.
 void reject_outdated(AdminCall& call);
 
-// Sends the call to the core of Raft group 0. `finish` runs on the calling core.
+// Sends the call to the core of Raft group 0. `finish` runs on the calling core. Handlers use
+// submit_client_call() instead.
 void submit_admin_call(CoreContext& context, std::unique_ptr<AdminCall> call);
 
 }  // namespace esc::broker

@@ -12,6 +12,7 @@
 #include "../settings/topic_keys.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
+#include "esc/flight/report.h"
 #include "esc/wire/api/group_lag.h"
 #include "user_change.h"
 
@@ -94,6 +95,26 @@ TopicSettings defaults_now(const CoreContext& context) {
   if (context.cluster().level() < FeatureLevel(2))
     defaults.message_bytes_limit = std::max(TopicSettings().message_bytes_limit, defaults.max_message_bytes);
   return defaults;
+}
+
+// An older node would not count its requests, and could not remove the setting as the controller.
+Status check_budget_level(const CoreContext& context, const replica::Settings& settings) {
+  if (context.cluster().level() >= FeatureLevel(4) || !has_latency_budget(settings)) return {};
+  return fail(Errc::unsupported,
+              std::string(kLatencyBudgetKey) +
+                  " needs feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize");
+}
+
+Status check_topic_budget(const CoreContext& context, const replica::Catalog& master,
+                          const TopicOverrides& before, const TopicOverrides& after) {
+  if (has_latency_budget(before) || !has_latency_budget(after)) return {};
+  const auto others = std::ranges::count_if(
+      master.topics(), [](const auto& named) { return has_latency_budget(named.second.overrides); });
+  if (std::cmp_less(others, flight::kTopicBudgetsMax)) return check_budget_level(context, after);
+  return fail(Errc::too_large, "at most " + std::to_string(flight::kTopicBudgetsMax) + " topics can have " +
+                                   std::string(kLatencyBudgetKey) +
+                                   "; remove it from a topic that esctl cluster status lists, or set it for "
+                                   "the nodes with esctl config set");
 }
 
 // Rejects compression.type below feature level 2, because an older node would not recompress batches.
@@ -183,6 +204,8 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
   if (!overrides) return rejected(wire::ErrorCode::invalid_config, std::move(overrides.error().message));
   if (const Status status = check_level(context, *overrides); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
+  if (const Status status = check_topic_budget(context, master, {}, *overrides); !status)
+    return rejected(wire::ErrorCode::invalid_config, status.error().message);
   adopt_new_defaults(*overrides);
   replica::Topic topic{.id = new_topic_id(context.env().prng),
                        .name = admin_request.topic,
@@ -230,6 +253,8 @@ Validated Validator::operator()(const ConfigureTopic& admin_request) const {
   if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
   if (const Status status = check_level(context, *changed); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
+  if (const Status status = check_topic_budget(context, master, topic->overrides, *changed); !status)
+    return rejected(wire::ErrorCode::invalid_config, status.error().message);
   return replica::SetOverrides{topic->id, *std::move(changed)};
 }
 
@@ -274,6 +299,8 @@ Validated Validator::operator()(const ConfigureOwner& admin_request) const {
       of_group ? change_group_settings(context.options(), before, wanted.changes, wanted.replaces_all)
                : change_node_settings(context.file_options(), before, wanted.changes, wanted.replaces_all);
   if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
+  if (const Status status = check_budget_level(context, *changed); !status)
+    return rejected(wire::ErrorCode::invalid_config, status.error().message);
   if (find_setting(*changed, wire::kMutedSetting) != nullptr && context.cluster().level() < FeatureLevel(4)) {
     return rejected(wire::ErrorCode::invalid_config,
                     "muting a consumer group needs feature level 4: upgrade all nodes, then run esctl "

@@ -48,13 +48,9 @@ AuditTopic::~AuditTopic() = default;
 std::uint32_t AuditTopic::do_work(Nanos now) {
   if (context_.has_audit_topic()) send_next(now);
   if (waiting_.empty()) return 0;
-  waiting_.for_each([&](Call& each) { ask_leader(static_cast<AuditCall&>(each), now); });
-  return poll_waiting_calls(waiting_, [&](Call& each) {
-    const auto& call = static_cast<AuditCall&>(each);
-    if (call.outcome == AuditCall::Outcome::none && now < call.deadline && !context_.shutting_down())
-      return false;
-    context_.router().reply(each);
-    return true;
+  waiting_.for_each([&](AuditCall& call) { ask_leader(call, now); });
+  return reply_to_finished(context_.router(), waiting_, [&](const AuditCall& call) {
+    return call.outcome != AuditCall::Outcome::none || now >= call.deadline || context_.shutting_down();
   });
 }
 
@@ -76,13 +72,9 @@ void AuditTopic::send_next(Nanos now) {
   call_.group = partition->group;
   call_.partition = partition->id;
   call_.batch = batch_;
-  call_.target = context_.router().core_of(partition->group);
-  call_.run = [](Call& call, Broker& target) { target.audit_topic().enqueue(static_cast<AuditCall&>(call)); };
-  call_.done = [](Call& call, Broker& origin) {
-    origin.audit_topic().sent(static_cast<AuditCall&>(call).outcome);
-  };
   under_way_ = true;
-  context_.router().send(call_);
+  Router& router = context_.router();
+  router.call<&AuditTopic::enqueue, &AuditTopic::sent>(router.core_of(partition->group), call_);
 }
 
 // Several nodes may try this concurrently, and one succeeds.
@@ -93,13 +85,14 @@ void AuditTopic::create_topic() {
       .topic = std::string(kAuditTopic),
       .partitions = 1,
       .settings = {{"retention.bytes", kAuditRetentionBytes}, {"retention.ms", kAuditRetentionMs}}});
-  call->finish = [](Broker& origin, AdminCall&) {
-    AuditTopic& self = origin.audit_topic();
-    self.under_way_ = false;
-    if (origin.context().cluster().find(kAuditTopic) != nullptr) self.next_at_ = 0;
-  };
+  call->finish = &with_component<&AuditTopic::on_topic_created>;
   under_way_ = true;
   submit_admin_call(context_, std::move(call));
+}
+
+void AuditTopic::on_topic_created(const AdminCall&) {
+  under_way_ = false;
+  if (context_.cluster().find(kAuditTopic) != nullptr) next_at_ = 0;
 }
 
 void AuditTopic::ask_for_producer(RaftGroupId group) {
@@ -107,19 +100,16 @@ void AuditTopic::ask_for_producer(RaftGroupId group) {
   producer_call_.id = -1;
   producer_call_.code = wire::ErrorCode::none;
   producer_call_.ask_again_at = 0;
-  producer_call_.target = context_.router().core_of(group);
-  producer_call_.run = [](Call& call, Broker& target) {
-    target.producer_ids().enqueue(static_cast<ProducerIdCall&>(call));
-  };
-  producer_call_.done = [](Call& call, Broker& origin) {
-    AuditTopic& self = origin.audit_topic();
-    self.under_way_ = false;
-    self.producer_ = static_cast<ProducerIdCall&>(call).id;
-    self.sequence_ = 0;
-    self.batched_entries_ = 0;
-  };
   under_way_ = true;
-  context_.router().send(producer_call_);
+  Router& router = context_.router();
+  router.call<&ProducerIds::enqueue, &AuditTopic::on_producer_id>(router.core_of(group), producer_call_);
+}
+
+void AuditTopic::on_producer_id(const ProducerIdCall& call) {
+  under_way_ = false;
+  producer_ = call.id;
+  sequence_ = 0;
+  batched_entries_ = 0;
 }
 
 // A retry must contain exactly the same entries, because it reuses the sequence number.
@@ -136,10 +126,10 @@ void AuditTopic::build_batch() {
   batch_.resize(builder.finish().size());
 }
 
-void AuditTopic::sent(AuditCall::Outcome outcome) {
+void AuditTopic::sent(const AuditCall& call) {
   under_way_ = false;
-  if (outcome == AuditCall::Outcome::no_such_producer) producer_ = -1;
-  if (outcome != AuditCall::Outcome::stored) return;
+  if (call.outcome == AuditCall::Outcome::no_such_producer) producer_ = -1;
+  if (call.outcome != AuditCall::Outcome::stored) return;
   std::deque<Audit::Reported>& lines = context_.audit().for_topic();
   lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(batched_entries_));
   // Sequences wrap from 2147483647 to 0.
@@ -225,8 +215,7 @@ void AuditTopic::respond(RaftGroupId group, NodeId to, std::uint64_t tag, AuditC
 }
 
 void AuditTopic::heard(std::uint64_t tag, AuditCall::Outcome outcome) {
-  waiting_.for_each([&](Call& waiting) {
-    auto& call = static_cast<AuditCall&>(waiting);
+  waiting_.for_each([&](AuditCall& call) {
     if (call.tag == tag) call.outcome = outcome;
   });
 }

@@ -19,7 +19,9 @@
 
 namespace esc::broker {
 
-struct AuditCall : Call {
+struct AdminCall;
+
+struct AuditCall : Call, ListNode<AuditCall> {
   enum class Outcome : std::uint8_t { none, stored, no_such_producer };
   RaftGroupId group;
   PartitionId partition;
@@ -52,10 +54,12 @@ class AuditTopic {
 
   void send_next(Nanos now);
   void create_topic();
+  void on_topic_created(const AdminCall&);
   void ask_for_producer(RaftGroupId group);
+  void on_producer_id(const ProducerIdCall& call);
   void build_batch();
   // Handles the outcome of this core's batch. If it was stored, removes its entries from the audit queue.
-  void sent(AuditCall::Outcome outcome);
+  void sent(const AuditCall& call);
 
   void ask_leader(AuditCall& call, Nanos now);
   void store(RaftGroupId group, NodeId from, std::uint64_t tag, ByteView payload);
@@ -76,7 +80,7 @@ class AuditTopic {
   // The number of audit entries in `batch_`. They are the oldest entries of the audit queue.
   std::size_t batched_entries_ = 0;
   // State for storing batches in this core's Raft groups.
-  IntrusiveList<Call> waiting_;
+  IntrusiveList<AuditCall> waiting_;
   std::uint64_t last_tag_;
   std::vector<std::unique_ptr<Storing>> storing_;
 };

@@ -29,8 +29,8 @@ std::uint32_t AuthorizationWatch::do_work() {
   if (needs_lease && context_.cluster().level() >= FeatureLevel(3)) ask(group);
   confirm(group);
   if (lease_.extend(master_.applied())) {
-    notify_every_core(context_.router(), [until = lease_.until()](Broker& target) {
-      target.context().set_authorization_known_until(until);
+    notify_every_core(context_.router(), [until = lease_.until()](CoreContext& target) {
+      target.set_authorization_known_until(until);
     });
   }
   return send_responses(group);

@@ -4,10 +4,9 @@
 #include <array>
 #include <utility>
 
-#include "../core/scatter.h"
+#include "../core/every_core.h"
 #include "../core/waiting_calls.h"
-#include "../produce/produce_call.h"
-#include "admin_call.h"
+#include "../produce/produce_queue.h"
 #include "admin_validation.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/record_batch.h"
@@ -28,16 +27,6 @@ constexpr Nanos kCanaryPartitionsAgainAfter = kSecond;
 // clients.
 constexpr Nanos kCanaryLookEvery = kMillisecond;
 
-struct CanaryRound : DetachedCalls {
-  CanaryRound(CanaryOutcomes wanted, std::function<void(CanaryOutcomes)> next, std::uint32_t cores)
-      : outcomes(std::move(wanted)), then(std::move(next)), calls(cores) {}
-
-  CanaryOutcomes outcomes;
-  std::function<void(CanaryOutcomes)> then;
-  std::vector<CanaryCall> calls;
-  Gather gather;
-};
-
 const replica::PartitionAssignment* canary_partition(const TopicView* topic, RaftGroupId group) {
   if (topic == nullptr) return nullptr;
   const auto& all = topic->topic->partitions;
@@ -46,8 +35,8 @@ const replica::PartitionAssignment* canary_partition(const TopicView* topic, Raf
 }
 
 // Returns the outcome for which the call still waits, or null. The Raft group may be newer than the call.
-CanaryOutcome* awaited(Call& call, RaftGroupId group) {
-  const auto outcomes = static_cast<CanaryCall&>(call).outcomes;
+CanaryOutcome* awaited(CanaryCall& call, RaftGroupId group) {
+  CanaryOutcomes& outcomes = call.shared->outcomes;
   if (group.value() >= outcomes.size()) return nullptr;
   CanaryOutcome& outcome = outcomes[group.value()];
   return outcome.wanted && !outcome.known ? &outcome : nullptr;
@@ -57,21 +46,11 @@ CanaryOutcome* awaited(Call& call, RaftGroupId group) {
 
 void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
                      std::function<void(CanaryOutcomes)> then) {
-  CanaryRound& round =
-      *std::make_unique<CanaryRound>(std::move(wanted), std::move(then), router.cores()).release();
-  router.keep(round);
-  for (CanaryCall& call : round.calls) {
-    call.outcomes = round.outcomes;
-    call.time_limit = time_limit;
-  }
-  round.gather.begin(&round, [](void* context) {
-    const std::unique_ptr<CanaryRound> owned(static_cast<CanaryRound*>(context));
-    owned->unlink();
-    owned->then(std::move(owned->outcomes));
-  });
-  round.gather.send_parts(router, round.calls, [](Call& call, Broker& target) {
-    target.canaries().enqueue(static_cast<CanaryCall&>(call));
-  });
+  call_every_core<CanaryCall, &Canaries::enqueue>(
+      router, CanaryCall::Shared{std::move(wanted), time_limit},
+      [next = std::move(then)](CanaryCall::Shared& shared, const auto&) {
+        next(std::move(shared.outcomes));
+      });
 }
 
 // A canary lives until the next one is sent, because the produce path may access it after completing it.
@@ -94,11 +73,8 @@ std::uint32_t Canaries::do_work(Nanos now) {
   any_update_ = false;
   look_at_ = now + kCanaryLookEvery;
   look_after(now);
-  return poll_waiting_calls(waiting_, [&](Call& each) {
-    if (!finished(static_cast<CanaryCall&>(each), now)) return false;
-    context_.router().reply(each);
-    return true;
-  });
+  return reply_to_finished(context_.router(), waiting_,
+                           [&](CanaryCall& call) { return finished(call, now); });
 }
 
 void Canaries::enqueue(CanaryCall& call) {
@@ -112,7 +88,8 @@ void Canaries::enqueue(CanaryCall& call) {
 void Canaries::look_after(Nanos now) {
   if (context_.shutting_down()) return;
   for (const replica::RaftGroup* const group : context_.local_groups()) {
-    if (waiting_.find_if([group](Call& each) { return awaited(each, group->id()) != nullptr; }) != nullptr)
+    if (waiting_.find_if([group](CanaryCall& each) { return awaited(each, group->id()) != nullptr; }) !=
+        nullptr)
       look_after(group->id(), now);
   }
 }
@@ -145,10 +122,7 @@ void Canaries::send(RaftGroupId group, const TopicView& topic, PartitionId parti
   canary.first = &canary.event;
   canary.started = now;
   canary.deadline = now + kCanaryTimeout;
-  canary.target = context_.router().self();
-  canary.run = &run_produce;
-  canary.done = [](Call& call, Broker& origin) { origin.canaries().landed(static_cast<Canary&>(call)); };
-  context_.router().send(canary);
+  context_.router().call<&ProduceQueue::run, &Canaries::landed>(context_.router().self(), canary);
 }
 
 void Canaries::landed(Canary& canary) {
@@ -165,13 +139,13 @@ void Canaries::landed(Canary& canary) {
 void Canaries::settle(RaftGroupId group, CanaryOutcome outcome) {
   any_update_ = true;
   outcome.wanted = outcome.known = true;
-  waiting_.for_each([&](Call& each) {
+  waiting_.for_each([&](CanaryCall& each) {
     if (CanaryOutcome* const told = awaited(each, group)) *told = outcome;
   });
 }
 
 bool Canaries::finished(CanaryCall& call, Nanos now) {
-  const bool over = now - call.asked >= call.time_limit || context_.shutting_down();
+  const bool over = now - call.asked >= call.shared->time_limit || context_.shutting_down();
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     CanaryOutcome* const outcome = awaited(call, group->id());
     if (outcome == nullptr) continue;
@@ -205,15 +179,14 @@ void Canaries::make_partitions(Nanos now) {
     call->admin_requests.emplace_back(
         AddPartitions{.topic = std::string(wire::kCanaryTopic), .total = existing + missing});
   }
-  call->finish = [](Broker& origin, AdminCall& done) {
-    origin.canaries().made(done.admin_requests[0].outcome);
-  };
+  call->finish = &with_component<&Canaries::made>;
   making_ = true;
   submit_admin_call(context_, std::move(call));
 }
 
 // Handles the outcome of make_partitions(). Losing the race against another node is not an error.
-void Canaries::made(const AdminOutcome& outcome) {
+void Canaries::made(const AdminCall& call) {
+  const AdminOutcome& outcome = call.admin_requests[0].outcome;
   making_ = false;
   any_update_ = true;
   const bool is_done = outcome.code == wire::ErrorCode::none;

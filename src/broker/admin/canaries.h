@@ -11,11 +11,10 @@
 
 #include <functional>
 #include <memory>
-#include <span>
 #include <string>
 #include <vector>
 
-#include "admin_requests.h"
+#include "admin_call.h"
 #include "esc/broker/core_context.h"
 #include "esc/wire/error_code.h"
 
@@ -37,9 +36,12 @@ using CanaryOutcomes = std::vector<CanaryOutcome>;
 void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
                      std::function<void(CanaryOutcomes)> then);
 
-struct CanaryCall : Call {
-  std::span<CanaryOutcome> outcomes;  // each core accesses only the entries of its own Raft groups
-  Nanos time_limit = 0;
+struct CanaryCall : Call, ListNode<CanaryCall> {
+  struct Shared {
+    CanaryOutcomes outcomes;  // each core accesses only the entries of its own Raft groups
+    Nanos time_limit = 0;
+  };
+  Shared* shared = nullptr;
   Nanos asked = 0;
 };
 
@@ -67,10 +69,10 @@ class Canaries {
 
   void make_partitions(Nanos now);
   // Handles the result of creating or extending the canary topic.
-  void made(const AdminOutcome& outcome);
+  void made(const AdminCall& call);
 
   CoreContext& context_;
-  IntrusiveList<Call> waiting_;
+  IntrusiveList<CanaryCall> waiting_;
   // True if a call or an outcome has arrived since do_work() last checked the waiting calls.
   bool any_update_ = false;
   Nanos look_at_ = 0;  // The time at which do_work() checks the waiting calls even if `any_update_` is false.

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 
-#include "../cluster/redirect.h"
 #include "../core/every_core.h"
-#include "admin_audit.h"
 #include "admin_validation.h"
 #include "esc/base/byte_codec.h"
 #include "esc/broker/services.h"
@@ -15,15 +13,11 @@ namespace {
 constexpr std::size_t kRequestedChangesMax = 256;
 constexpr Nanos kWatchInterval = 10 * kMillisecond;
 
-}  // namespace
+void finish_admin_call(Broker& origin, AdminCall& call) {
+  call.finish(origin, call);
+}
 
-// A catalog change that is being sent to all cores.
-struct Controller::Broadcast {
-  Controller* controller = nullptr;
-  MetadataChange change;
-  std::vector<MetadataCall> calls;  // indexed by core
-  Gather gather;
-};
+}  // namespace
 
 Controller::Controller(CoreContext& context)
     : context_(context),
@@ -55,26 +49,8 @@ void reject_outdated(AdminCall& call) {
 }
 
 void submit_admin_call(CoreContext& context, std::unique_ptr<AdminCall> call) {
-  AdminCall& sent = *call.release();
-  if (sent.request != nullptr) {
-    sent.client = sent.request->client();
-    if (depends_on_catalog(context, *sent.request))
-      sent.authorization_known = context.cluster().authorization_changed_at();
-  }
-  // The call may take long and has its own copies of the data. Only Metadata reads its request again.
-  if (sent.request != nullptr && !sent.automatic)
-    sent.request->broker->request_manager().release_frame(*sent.request);
-  sent.target = context.router().core_of(RaftGroupId(0));
-  sent.run = [](Call& base, Broker& target) {
-    target.controller().queue().enqueue(static_cast<AdminCall&>(base));
-  };
-  sent.done = [](Call& base, Broker& origin) {
-    std::unique_ptr<AdminCall> owned(&static_cast<AdminCall&>(base));
-    if (owned->request != nullptr && !owned->validate_only)
-      audit_admin_requests(origin.context(), owned->client, owned->admin_requests);
-    owned->finish(origin, *owned);
-  };
-  context.router().send(sent);
+  Router& router = context.router();
+  router.call<&AdminQueue::enqueue, &finish_admin_call>(router.core_of(RaftGroupId(0)), std::move(call));
 }
 
 bool Controller::on_metadata(Index index, ByteView command) {
@@ -110,24 +86,11 @@ void Controller::start() {
 }
 
 void Controller::broadcast(MetadataChange change) {
-  Broadcast& sent = *broadcasts_.emplace_back(std::make_unique<Broadcast>());
-  sent.change = std::move(change);
-  sent.calls = std::vector<MetadataCall>(context_.router().cores());
-  for (MetadataCall& call : sent.calls) call.change = &sent.change;
-  sent.controller = this;
-  sent.gather.begin(&sent, [](void* context) {
-    auto& done = *static_cast<Broadcast*>(context);
-    done.controller->broadcast_done(done);
-  });
-  sent.gather.send_parts(context_.router(), sent.calls, [](Call& base, Broker& target) {
-    target.metadata_receiver().receive(static_cast<MetadataCall&>(base));
-  });
-}
-
-void Controller::broadcast_done(Broadcast& sent) {
-  if (sent.change.whole) ready_ = true;
-  finished_ = std::max(finished_, sent.change.index);
-  std::erase_if(broadcasts_, [&](const auto& each) { return each.get() == &sent; });
+  call_every_core<MetadataCall, &MetadataReceiver::receive>(context_.router(), std::move(change),
+                                                            [this](const MetadataChange& sent, const auto&) {
+                                                              if (sent.whole) ready_ = true;
+                                                              finished_ = std::max(finished_, sent.index);
+                                                            });
 }
 
 std::uint32_t Controller::do_work(Nanos now) {
@@ -184,7 +147,7 @@ void Controller::watch_nodes(Nanos now) {
   for (const NodeView& node : context_.cluster().nodes()) watched_.push_back(node.record.node);
   if (!watch_.look(now, watched_, [&](NodeId node) { return group.linked(node); })) return;
   notify_every_core(context_.router(),
-                    [gone = watch_.gone()](Broker& target) { target.context().cluster().set_gone(gone); });
+                    [gone = watch_.gone()](CoreContext& target) { target.cluster().set_gone(gone); });
 }
 
 void Controller::watch_age(Nanos now) {
@@ -198,9 +161,8 @@ void Controller::watch_age(Nanos now) {
                   .known = finished_}))
     return;
   context_.log().info("catalog_current", {{"current", age_.current()}, {"index", master_.applied()}});
-  notify_every_core(context_.router(), [current = age_.current()](Broker& target) {
-    target.context().set_catalog_current(current);
-  });
+  notify_every_core(context_.router(),
+                    [current = age_.current()](CoreContext& target) { target.set_catalog_current(current); });
 }
 
 void Controller::notify_leader() {
@@ -217,7 +179,7 @@ void Controller::notify_leader() {
 void Controller::on_admin_requests(NodeId from, std::uint64_t tag, ByteView payload) {
   std::unique_ptr<AdminCall> call = relay_.accept(from, tag, payload);
   if (call == nullptr) return;
-  call->finish = [](Broker& origin, AdminCall& done) { origin.controller().relay_.respond(done); };
+  call->finish = &with_component<&AdminRelay::respond>;
   submit_admin_call(context_, std::move(call));
 }
 
@@ -235,7 +197,7 @@ void Controller::on_requested_changes(ByteView payload) {
   }
   if (!reader.at_end() || call->admin_requests.empty()) return;
   ++queued_changes_;
-  call->finish = [](Broker& origin, AdminCall&) { --origin.controller().queued_changes_; };
+  call->finish = &with_component<&Controller::on_requested_changes_done>;
   submit_admin_call(context_, std::move(call));
 }
 

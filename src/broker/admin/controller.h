@@ -21,7 +21,6 @@
 #include "authorization_watch.h"
 #include "catalog_age.h"
 #include "esc/broker/core_context.h"
-#include "esc/broker/lifecycle.h"
 #include "initial_sizing.h"
 #include "metadata_receiver.h"
 #include "node_admin.h"
@@ -62,10 +61,8 @@ class Controller {
   std::uint32_t do_work(Nanos now);
 
  private:
-  struct Broadcast;
-
   void broadcast(MetadataChange change);
-  void broadcast_done(Broadcast& sent);
+  void on_requested_changes_done(const AdminCall&) { --queued_changes_; }
   void watch_nodes(Nanos now);
   void watch_age(Nanos now);
   // Reports to the leader of Raft group 0 how far all local cores have applied the catalog (`finished_`).
@@ -95,10 +92,9 @@ class Controller {
   InitialSizing sizing_;
   AdminRelay relay_;
   AdminQueue queue_;
-  std::uint32_t queued_changes_ = 0;                    // pending kServiceCreateTopics calls
-  std::deque<MetadataChange> changes_;                  // changes that are not yet broadcast
-  std::vector<std::unique_ptr<Broadcast>> broadcasts_;  // broadcasts in flight
-  Index finished_;                                      // the index that all cores have applied
+  std::uint32_t queued_changes_ = 0;    // pending kServiceCreateTopics calls
+  std::deque<MetadataChange> changes_;  // changes that are not yet broadcast
+  Index finished_;                      // the index that all cores have applied
 };
 
 }  // namespace esc::broker

@@ -20,19 +20,21 @@ raft::Configuration staying_nodes(const ClusterView& cluster) {
 }  // namespace
 
 void MetadataReceiver::receive(MetadataCall& call) {
-  const MetadataChange& change = *call.change;
+  const MetadataChange& change = *call.shared;
   if (change.whole) {
     const Status status = context_.cluster().load(change.bytes);
     ESC_ASSERT_MSG(status.has_value(), "cannot decode the catalog that this process encoded");
     adopt_settings();
     clients_.users_changed();
     notify_all_partitions();
+    budgets_.update_all();
   } else {
     ClusterChange applied = context_.cluster().apply(change.index, change.bytes);
     if (context_.options().injected_bug == InjectedBug::old_acls_stay) context_.cluster().keep_old_acls();
     if (applied.node_settings && adopt_settings()) notify_all_partitions();
     if (applied.users) clients_.users_changed();
     if (const TopicView* view = context_.cluster().find(applied.topic)) notify_partitions(*view);
+    budgets_.update(applied.topic);
     reconciler_.cluster_changed(std::move(applied));
   }
   notify_groups();

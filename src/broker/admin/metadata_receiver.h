@@ -8,6 +8,7 @@
 #include <deque>
 #include <vector>
 
+#include "budget_publisher.h"
 #include "esc/broker/core_context.h"
 #include "reconciler.h"
 
@@ -23,14 +24,14 @@ struct MetadataChange {
 
 // Delivers one change to one core.
 struct MetadataCall : Call {
-  const MetadataChange* change = nullptr;
+  const MetadataChange* shared = nullptr;
   std::uint64_t version = 0;  // the receiving core's Reconciler::version() after the change
 };
 
 class MetadataReceiver {
  public:
   MetadataReceiver(CoreContext& context, Clients& clients)
-      : context_(context), clients_(clients), reconciler_(context) {}
+      : context_(context), clients_(clients), reconciler_(context), budgets_(context) {}
 
   void receive(MetadataCall& call);
   // Applies the topic's settings to a newly created partition.
@@ -54,6 +55,7 @@ class MetadataReceiver {
   CoreContext& context_;
   Clients& clients_;
   Reconciler reconciler_;
+  BudgetPublisher budgets_;
   std::uint64_t nodes_version_ = 0;     // the node list version last passed to the Raft groups
   std::deque<MetadataCall*> received_;  // calls that await their reply
 };

@@ -278,7 +278,7 @@ void NodeAdmin::finish_removal(Nanos now, const replica::Catalog& master) {
 void NodeAdmin::check_leaving(NodeId node) {
   checking_ = true;
   ask_every_core(
-      context_.router(), [node](Broker& target) { return counts(target.context(), node); },
+      context_.router(), [node](CoreContext& target) { return counts(target, node); },
       [this, node](const auto& cores) {
         checking_ = false;
         const bool somewhere = std::ranges::any_of(cores, [](const auto& core) { return core.answer; });

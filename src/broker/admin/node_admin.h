@@ -20,7 +20,7 @@ namespace esc::broker {
 
 struct Request;
 
-struct NodeChangeRequest : Call, ListNode<NodeChangeRequest> {
+struct NodeChangeRequest : Call, RouterOwned, ListNode<NodeChangeRequest> {
   Request* request = nullptr;
   bool remove = false;
   replica::NodeRecord record;  // a removal uses only the node id

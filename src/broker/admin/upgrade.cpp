@@ -32,7 +32,7 @@ std::uint32_t Upgrade::do_work(Nanos now) {
 
 void Upgrade::on_level(FeatureLevel level) {
   ask_every_core(
-      context_.router(), [level](Broker& target) { target.context().cluster().set_level(level); },
+      context_.router(), [level](CoreContext& target) { target.cluster().set_level(level); },
       [this, level](const auto&) { known_level_ = std::max(known_level_, level); });
 }
 

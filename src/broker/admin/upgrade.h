@@ -28,7 +28,7 @@ struct NodeFeatureLevel {
   Nanos seen_at = 0;
 };
 
-struct FeatureLevelRequest : Call, ListNode<FeatureLevelRequest> {
+struct FeatureLevelRequest : Call, RouterOwned, ListNode<FeatureLevelRequest> {
   Request* request = nullptr;
   bool finalize = false;
   wire::ErrorCode code = wire::ErrorCode::none;

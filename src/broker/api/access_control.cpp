@@ -4,13 +4,13 @@
 #include <memory>
 #include <set>
 
-#include "../admin/admin_call.h"
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "client_call.h"
 #include "esc/wire/api/create_acls.h"
 #include "esc/wire/api/delete_acls.h"
 #include "esc/wire/api/describe_acls.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -135,7 +135,7 @@ void respond_with_acls(Broker& broker, Request& request, const std::vector<const
 // Responds without contacting the controller if there is nothing to change.
 void submit_acls(Broker& broker, std::unique_ptr<AdminCall> call) {
   if (call->admin_requests.empty()) return call->finish(broker, *call);
-  submit_admin_call(broker.context(), std::move(call));
+  submit_client_call(broker, std::move(call));
 }
 
 auth::Acl acl_of(const wire::CreateAclsRequest::Creation& asked) {

@@ -7,14 +7,15 @@
 
 #include "../admin/controller.h"
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../requests/authentication.h"
 #include "../requests/respond.h"
 #include "../settings/node_settings.h"
+#include "client_call.h"
 #include "esc/auth/node_access.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/wire/api/incremental_alter_configs.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -78,7 +79,7 @@ void handle_alter_configs(Broker& broker, Request& request) {
       if (config.value) draft.add(Operation::set, config.name, config.value);
     }
   }
-  submit_admin_call(broker.context(), std::move(call));
+  submit_client_call(broker, std::move(call));
 }
 
 void handle_incremental_alter_configs(Broker& broker, Request& request) {
@@ -100,7 +101,7 @@ void handle_incremental_alter_configs(Broker& broker, Request& request) {
       }
     }
   }
-  submit_admin_call(broker.context(), std::move(call));
+  submit_client_call(broker, std::move(call));
 }
 
 namespace {

@@ -4,14 +4,14 @@
 #include <limits>
 
 #include "../admin/controller.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
 
 bool is_port(std::int32_t port);
-void node_change_done(Call& base, Broker& broker);
+void node_change_done(Broker& broker, const NodeChangeRequest& admin_request);
 
 }  // namespace
 
@@ -35,13 +35,9 @@ void handle_alter_nodes(Broker& broker, Request& request) {
   admin_request->record.peer_host = asked->peer_host;
   admin_request->record.peer_port = static_cast<std::uint16_t>(asked->peer_port);
   admin_request->record.rack = asked->rack;
-  NodeChangeRequest& sent = *admin_request.release();
-  sent.target = broker.context().router().core_of(RaftGroupId(0));
-  sent.run = [](Call& base, Broker& target) {
-    target.controller().node_admin().enqueue(static_cast<NodeChangeRequest&>(base));
-  };
-  sent.done = &node_change_done;
-  broker.context().router().send(sent);
+  Router& router = broker.context().router();
+  router.call<&NodeAdmin::enqueue, &node_change_done>(router.core_of(RaftGroupId(0)),
+                                                      std::move(admin_request));
 }
 
 namespace {
@@ -50,12 +46,11 @@ bool is_port(std::int32_t port) {
   return port >= 0 && port <= std::numeric_limits<std::uint16_t>::max();
 }
 
-void node_change_done(Call& base, Broker& broker) {
-  const std::unique_ptr<NodeChangeRequest> admin_request(&static_cast<NodeChangeRequest&>(base));
+void node_change_done(Broker& broker, const NodeChangeRequest& admin_request) {
   wire::AlterNodesResponse response;
-  response.error_code = admin_request->code;
-  response.error_message = admin_request->message;
-  broker.request_manager().respond(*admin_request->request, response);
+  response.error_code = admin_request.code;
+  response.error_message = admin_request.message;
+  broker.request_manager().respond(*admin_request.request, response);
 }
 
 }  // namespace

@@ -5,14 +5,14 @@
 #include <memory>
 
 #include "../admin/admin_audit.h"
-#include "../admin/admin_call.h"
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "client_call.h"
 #include "esc/auth/acl.h"
 #include "esc/base/text.h"
 #include "esc/wire/api/alter_client_quotas.h"
 #include "esc/wire/api/describe_client_quotas.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -69,7 +69,7 @@ CatalogRequest quota_request(const wire::AlterClientQuotasRequest::Entry& asked,
       problem = "the entity specifies " + std::string(type) + " twice";
     else if (name && name->empty())
       problem = "the " + std::string(type) + " has an empty name; use null for the default entity";
-    if (!problem.empty()) break;
+    if (part == nullptr || !problem.empty()) break;
     wanted.entity.named = static_cast<std::uint8_t>(wanted.entity.named | part->bit);
     if (name) wanted.entity.*part->name = name_in_quota(*part, *name);
   }
@@ -172,7 +172,7 @@ void handle_alter_client_quotas(Broker& broker, Request& request) {
   const bool rejected = std::ranges::all_of(call->admin_requests, [](const CatalogRequest& admin_request) {
     return admin_request.outcome.code != ErrorCode::none;
   });
-  if (!rejected) return submit_admin_call(broker.context(), std::move(call));
+  if (!rejected) return submit_client_call(broker, std::move(call));
   if (!call->validate_only) audit_admin_requests(broker.context(), request.client(), call->admin_requests);
   call->finish(broker, *call);
 }

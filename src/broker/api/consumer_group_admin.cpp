@@ -6,13 +6,13 @@
 
 #include "../core/access.h"
 #include "../groups/coordinators.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "esc/base/text.h"
 #include "esc/wire/api/delete_groups.h"
 #include "esc/wire/api/describe_groups.h"
 #include "esc/wire/api/list_groups.h"
 #include "esc/wire/api/offset_delete.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -90,7 +90,7 @@ struct DescribeCall final : CoordinatorCall {
   std::size_t slot = 0;
   std::int16_t version = 0;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
+  void begin(coord::Coordinator& coordinator) override {
     if (view.id.empty()) {
       answer.code = wire::ErrorCode::invalid_group_id;
     } else {
@@ -99,7 +99,7 @@ struct DescribeCall final : CoordinatorCall {
       if (view.assigned_here) view = {{std::move(view.id)}};
       if (view.phase == coord::Phase::dead && version >= 6) answer.code = wire::ErrorCode::group_id_not_found;
     }
-    owner.coordinators().finish(*this);
+    owner->finish(*this);
   }
   void finish(Broker& broker) override {
     const Access access(broker.context(), *request);
@@ -163,10 +163,10 @@ struct ListCall final : CoordinatorCall {
   std::vector<coord::GroupSummary> groups;
   std::shared_ptr<ListState> state;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
+  void begin(coord::Coordinator& coordinator) override {
     groups = coordinator.list();
     for (coord::GroupSummary& summary : groups) summary.id = utf8(summary.id);
-    owner.coordinators().finish(*this);
+    owner->finish(*this);
   }
   void finish(Broker& broker) override {
     // NOT_COORDINATOR (16) only means an empty list, but a loading coordinator makes the result incomplete.
@@ -193,8 +193,8 @@ struct DeleteCall final : CoordinatorCall {
   std::shared_ptr<DeleteState> state;
   std::size_t slot = 0;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
-    coordinator.remove_group(token(), name, owner.context().env().clock.now());
+  void begin(coord::Coordinator& coordinator) override {
+    coordinator.remove_group(token(), name, owner->context().env().clock.now());
   }
   void finish(Broker& broker) override {
     auto& result = state->results[slot];
@@ -219,7 +219,7 @@ struct OffsetDeleteCall final : CoordinatorCall {
   std::vector<wire::OffsetDeleteResponse::Partition*> answers;  // per offset
   std::span<wire::OffsetDeleteResponse::Topic> topics;
 
-  void begin(coord::Coordinator& coordinator, Broker&) override {
+  void begin(coord::Coordinator& coordinator) override {
     coordinator.forget_offsets(token(), name, offsets, codes);
   }
   void finish(Broker& broker) override {

@@ -7,12 +7,12 @@
 
 #include "../core/access.h"
 #include "../groups/coordinators.h"
-#include "../handlers.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
 #include "esc/base/text.h"
 #include "esc/wire/api/consumer_group_describe.h"
 #include "esc/wire/api/consumer_group_heartbeat.h"
+#include "handlers.h"
 #include "member_names.h"
 
 namespace esc::broker {
@@ -63,16 +63,16 @@ struct ConsumerHeartbeatCall final : CoordinatorCall {
   MemberNames names;
   coord::Viewer viewer;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
-    if (owner.context().group(group)->level() < kConsumerGroupsSince) {
+  void begin(coord::Coordinator& coordinator) override {
+    if (owner->context().group(group)->level() < kConsumerGroupsSince) {
       answer.code = wire::ErrorCode::unsupported_version;
       answer.message =
           "group.protocol=consumer needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "
           "--finalize";
-      return owner.coordinators().finish(*this);
+      return owner->finish(*this);
     }
     const coord::JoinContext context{version, names.client_id, names.client_host, names.unique, viewer};
-    coordinator.consumer_heartbeat(token(), *asked, context, owner.context().env().clock.now());
+    coordinator.consumer_heartbeat(token(), *asked, context, owner->context().env().clock.now());
   }
 
   void finish(Broker& broker) override {
@@ -180,14 +180,14 @@ struct ConsumerDescribeCall final : CoordinatorCall {
   std::shared_ptr<ConsumerDescribeState> state;
   std::size_t slot = 0;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
+  void begin(coord::Coordinator& coordinator) override {
     view = coordinator.describe(view.id);
     if (view.id.empty()) {
       answer.code = wire::ErrorCode::invalid_group_id;
     } else if (!view.assigned_here) {
       answer.code = wire::ErrorCode::group_id_not_found;
     }
-    owner.coordinators().finish(*this);
+    owner->finish(*this);
   }
   void finish(Broker& broker) override {
     const Access access(broker.context(), *request);

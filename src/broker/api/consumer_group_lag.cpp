@@ -9,9 +9,9 @@
 #include "../core/access.h"
 #include "../groups/coordinators.h"
 #include "../groups/lag_survey.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "../settings/node_settings.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -19,8 +19,8 @@ namespace {
 // Larger batches are not read, so their time lag is unknown.
 constexpr std::size_t kBatchBytesMax = 2 * 1024 * 1024;
 
-// The state of one request. It can outlive the connection and deletes itself when done.
-struct LagResponse final : LagSurvey {
+// The state of one request. It can outlive the connection.
+struct LagResponse final : LagSurvey, RouterOwned {
   Request* request = nullptr;
   coord::ConsumerGroupView view;
   wire::ErrorCode code = wire::ErrorCode::none;
@@ -30,7 +30,7 @@ struct LagResponse final : LagSurvey {
 };
 
 void LagResponse::done() {
-  const std::unique_ptr<LagResponse> self(this);
+  const auto self = Router::reclaim(*this);
   Broker& broker = *request->broker;
   using Response = wire::GroupLagResponse;
   const auto partitions = request->memory.allocate<Response::Partition>(items.size());
@@ -63,23 +63,24 @@ void LagResponse::done() {
 struct LagOffsetsCall final : CoordinatorCall {
   std::unique_ptr<LagResponse> state;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
+  void begin(coord::Coordinator& coordinator) override {
     state->view = coordinator.describe(state->view.id);
     const coord::StoredGroup* stored = coordinator.state().find(state->view.id);
     if (stored == nullptr && state->view.phase == coord::Phase::dead) {
       answer.code = wire::ErrorCode::group_id_not_found;
     }
-    if (stored != nullptr) state->items = lag_items(owner.context(), *stored);
+    if (stored != nullptr) state->items = lag_items(owner->context(), *stored);
     // LeaveGroup responds before the change is committed, so the stored state may still list the member.
     if (state->view.phase == coord::Phase::empty)
       std::erase_if(state->items, [](const LagItem& item) { return item.committed.committed_ms < 0; });
-    owner.coordinators().finish(*this);
+    owner->finish(*this);
   }
   void finish(Broker& broker) override {
     const Access access(broker.context(), *request);
     std::erase_if(state->items, [&](const LagItem& item) { return !access.shows_topic(item.topic); });
     state->code = answer.code;
-    state.release()->measure(broker.context(), broker.request_manager().response_pool(), kBatchBytesMax);
+    LagResponse& survey = broker.context().router().keep(std::move(state));
+    survey.measure(broker.context(), broker.request_manager().response_pool(), kBatchBytesMax);
   }
 };
 

@@ -5,8 +5,8 @@
 #include "../cluster/redirect.h"
 #include "../core/access.h"
 #include "../groups/coordinators.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 #include "member_names.h"
 
 namespace esc::broker {
@@ -44,9 +44,9 @@ struct JoinCall final : WaitingCall {
   std::int16_t version = 0;
   MemberNames names;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
+  void begin(coord::Coordinator& coordinator) override {
     const coord::JoinContext context{version, names.client_id, names.client_host, names.unique};
-    coordinator.join(token(), *asked, context, owner.context().env().clock.now());
+    coordinator.join(token(), *asked, context, owner->context().env().clock.now());
   }
 
   void finish(Broker& broker) override {
@@ -79,8 +79,8 @@ struct JoinCall final : WaitingCall {
 struct SyncCall final : WaitingCall {
   const wire::SyncGroupRequest* asked = nullptr;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
-    coordinator.sync(token(), *asked, owner.context().env().clock.now());
+  void begin(coord::Coordinator& coordinator) override {
+    coordinator.sync(token(), *asked, owner->context().env().clock.now());
   }
   void finish(Broker& broker) override {
     if (!reauthorize(broker, asked->group_id)) return;
@@ -101,9 +101,9 @@ struct SyncCall final : WaitingCall {
 struct HeartbeatCall final : CoordinatorCall {
   const wire::HeartbeatRequest* asked = nullptr;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
-    answer.code = coordinator.heartbeat(*asked, owner.context().env().clock.now());
-    owner.coordinators().finish(*this);
+  void begin(coord::Coordinator& coordinator) override {
+    answer.code = coordinator.heartbeat(*asked, owner->context().env().clock.now());
+    owner->finish(*this);
   }
   void finish(Broker& broker) override {
     wire::HeartbeatResponse response;
@@ -122,9 +122,9 @@ struct LeaveCall final : CoordinatorCall {
   std::int16_t version = 0;
   std::vector<wire::ErrorCode> codes;
 
-  void begin(coord::Coordinator& coordinator, Broker& owner) override {
-    answer.code = coordinator.leave(*asked, version, codes, owner.context().env().clock.now());
-    owner.coordinators().finish(*this);
+  void begin(coord::Coordinator& coordinator) override {
+    answer.code = coordinator.leave(*asked, version, codes, owner->context().env().clock.now());
+    owner->finish(*this);
   }
   void finish(Broker& broker) override {
     const auto members = request->memory.allocate<wire::LeaveGroupResponse::Member>(codes.size());

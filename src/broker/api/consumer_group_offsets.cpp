@@ -7,11 +7,11 @@
 #include "../cluster/redirect.h"
 #include "../core/access.h"
 #include "../groups/coordinators.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "esc/wire/api/offset_commit.h"
 #include "esc/wire/api/offset_fetch.h"
 #include "esc/wire/api/txn_offset_commit.h"
+#include "handlers.h"
 #include "transactional_producers.h"
 
 namespace esc::broker {
@@ -30,8 +30,8 @@ struct CommitCall : CoordinatorCall {
   std::span<typename Response::Topic> topics;
   std::span<typename Response::Partition> partitions;  // entries with NONE get the coordinator's result
 
-  void begin(coord::Coordinator& coordinator, Broker& where) override {
-    coordinator.commit(token(), wanted, where.context().env().clock.now());
+  void begin(coord::Coordinator& coordinator) override {
+    coordinator.commit(token(), wanted, owner->context().env().clock.now());
   }
   void finish(Broker& broker) override {
     // A non-coordinator may not know the topics yet, so the coordinator error overrides partition errors.
@@ -56,13 +56,13 @@ struct StagingCall final : CommitCall<wire::TxnOffsetCommitResponse> {
   bool may_begin(CoreContext& context) override {
     return !context.group(group)->participant().holds_up(writer) || context.env().clock.now() >= deadline;
   }
-  void begin(coord::Coordinator& coordinator, Broker& where) override {
-    const auto entered = where.context().group(group)->participant().enter(writer);
+  void begin(coord::Coordinator& coordinator) override {
+    const auto entered = owner->context().group(group)->participant().enter(writer);
     branch = entered.value_or(Index(0));
-    if (entered) return CommitCall::begin(coordinator, where);
+    if (entered) return CommitCall::begin(coordinator);
     answer.code = entered.error() == Errc::stale_epoch ? wire::ErrorCode::invalid_producer_epoch
                                                        : wire::ErrorCode::coordinator_load_in_progress;
-    where.coordinators().finish(*this);
+    owner->finish(*this);
   }
   bool may_finish(CoreContext& context) override {
     if (answer.code != wire::ErrorCode::none) return true;
@@ -191,10 +191,10 @@ struct OffsetFetchCall final : CoordinatorCall {
   replica::CommitWaiter confirmed;
 
   // Confirms leadership first, because a deposed coordinator could return stale offsets.
-  void begin(coord::Coordinator& coordinator, Broker&) override {
+  void begin(coord::Coordinator& coordinator) override {
     answer.code = name.empty() ? wire::ErrorCode::invalid_group_id
                                : coordinator.check_reader(name, member, member_epoch);
-    if (answer.code != wire::ErrorCode::none) return owner->coordinators().finish(*this);
+    if (answer.code != wire::ErrorCode::none) return owner->finish(*this);
     confirmed.context = this;
     confirmed.done = [](replica::CommitWaiter& waiter, Errc code) {
       static_cast<OffsetFetchCall*>(waiter.context)->on_confirmed(code);
@@ -207,15 +207,14 @@ struct OffsetFetchCall final : CoordinatorCall {
     else
       answer.code = wire::ErrorCode::not_coordinator;
     // A coordinator that has just lost its leadership forwards the request like any other node.
-    if (code == Errc::ok || !owner->coordinators().forwarded_reads().forward(*this))
-      owner->coordinators().finish(*this);
+    if (code == Errc::ok || !owner->forwarded_reads().forward(*this)) owner->finish(*this);
   }
   [[nodiscard]] std::optional<OffsetReader> offset_reader() const override {
     if (name.empty()) return std::nullopt;
     return OffsetReader{std::string(name), std::string(member.value_or("")), member_epoch};
   }
   void read_offsets() override {
-    const coord::State& stored = owner->coordinators().of(group).state();
+    const coord::State& stored = owner->of(group).state();
     read(stored.find(name), owner->context().cluster());
     if (require_stable && owner->context().options().injected_bug != InjectedBug::staged_offsets_stable)
       hide_staged(stored);

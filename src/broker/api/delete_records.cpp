@@ -2,8 +2,8 @@
 #include "esc/wire/api/delete_records.h"
 
 #include "../core/scatter.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -40,13 +40,13 @@ void handle_delete_records(Broker& broker, Request& request) {
   if (asked == nullptr) return;
   using Asked = wire::DeleteRecordsRequest::Partition;
   auto* const state = scatter_partitions<DeleteRecordsState>(
-      broker, request, asked->topics, auth::Operation::remove,
+      broker.context(), request, asked->topics, auth::Operation::remove,
       [](const Asked& partition, DeleteItem& item, const TopicView* topic) {
         item.start = Offset(partition.offset);
         item.deletes = topic != nullptr && topic->settings.cleanup_delete;
       });
   if (state == nullptr) return broker.request_manager().protocol_error(request, "no memory for the request");
-  state->send(broker, request, &visit_items<DeletePart, &visit>, &finish_delete);
+  state->send<&visit_items<DeletePart, &visit>, &finish_delete>(broker.context().router(), request);
 }
 
 namespace {
@@ -61,7 +61,7 @@ void finish_delete(Broker& broker, Request& request) {
 }
 
 void visit(DeletePart& call, DeleteItem& item) {
-  replica::RaftGroup& group = *call.owner->context().group(item.group);
+  replica::RaftGroup& group = *call.owner->group(item.group);
   const replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition != nullptr, -1);
   if (item.code != wire::ErrorCode::none) return;

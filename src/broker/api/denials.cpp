@@ -8,10 +8,10 @@
 
 #include "../core/access.h"
 #include "../core/every_core.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "esc/broker/denials.h"
 #include "esc/wire/api/describe_refusals.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -65,23 +65,21 @@ std::vector<ListedDenial> list_denials(std::vector<const Denial*> all) {
 
 void handle_describe_refusals(Broker& broker, Request& request) {
   if (broker.request_manager().decode<wire::DescribeRefusalsRequest>(request) == nullptr) return;
-  ask_every_core(
-      broker.context().router(), [](Broker& target) { return denials_of_core(target.context()); },
-      [&broker, &request](const auto& cores) {
-        const Access access(broker.context(), request);
-        std::vector<const Denial*> visible;
-        std::uint64_t dropped = 0;
-        for (const auto& core : cores) {
-          dropped += core.answer.dropped;
-          for (const Denial& each : core.answer.entries)
-            if (access.allows(auth::Operation::describe, each.type, each.name)) visible.push_back(&each);
-        }
-        const std::vector<ListedDenial> listed = list_denials(visible);
-        wire::DescribeRefusalsResponse response;
-        response.denials = listed;
-        response.dropped = static_cast<std::int64_t>(dropped + visible.size() - listed.size());
-        broker.request_manager().respond(request, response);
-      });
+  ask_every_core(broker.context().router(), &denials_of_core, [&broker, &request](const auto& cores) {
+    const Access access(broker.context(), request);
+    std::vector<const Denial*> visible;
+    std::uint64_t dropped = 0;
+    for (const auto& core : cores) {
+      dropped += core.answer.dropped;
+      for (const Denial& each : core.answer.entries)
+        if (access.allows(auth::Operation::describe, each.type, each.name)) visible.push_back(&each);
+    }
+    const std::vector<ListedDenial> listed = list_denials(visible);
+    wire::DescribeRefusalsResponse response;
+    response.denials = listed;
+    response.dropped = static_cast<std::int64_t>(dropped + visible.size() - listed.size());
+    broker.request_manager().respond(request, response);
+  });
 }
 
 }  // namespace esc::broker

@@ -2,9 +2,9 @@
 // node.
 #include "esc/wire/api/describe_clients.h"
 
-#include "../handlers.h"
 #include "../requests/clients.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 

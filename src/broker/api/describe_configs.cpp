@@ -8,13 +8,13 @@
 #include <tuple>
 
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "../settings/node_settings.h"
 #include "../settings/topic_keys.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/wire/api/group_lag.h"
 #include "esc/wire/api/list_config_resources.h"
+#include "handlers.h"
 #include "shown_settings.h"
 
 namespace esc::broker {

@@ -5,10 +5,10 @@
 #include <algorithm>
 
 #include "../core/every_core.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "esc/io/disk_report.h"
 #include "esc/replica/raft_group_directory.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -29,7 +29,7 @@ struct LogDirs {
 };
 
 void respond(Broker& broker, LogDirs& all);
-std::vector<Row> collect(Broker& broker);
+std::vector<Row> collect_log_dirs(CoreContext& context);
 
 }  // namespace
 
@@ -44,10 +44,11 @@ void handle_describe_log_dirs(Broker& broker, Request& request) {
       for (const std::int32_t index : topic.partitions) dirs.wanted.emplace_back(topic.topic, index);
     std::ranges::sort(dirs.wanted);
   }
-  ask_every_core(broker.context().router(), &collect, [&broker, dirs = std::move(dirs)](auto& cores) mutable {
-    for (auto& core : cores) std::ranges::move(core.answer, std::back_inserter(dirs.rows));
-    respond(broker, dirs);
-  });
+  ask_every_core(broker.context().router(), &collect_log_dirs,
+                 [&broker, dirs = std::move(dirs)](auto& cores) mutable {
+                   for (auto& core : cores) std::ranges::move(core.answer, std::back_inserter(dirs.rows));
+                   respond(broker, dirs);
+                 });
 }
 
 namespace {
@@ -94,9 +95,9 @@ void respond(Broker& broker, LogDirs& all) {
   broker.request_manager().respond(*all.request, response);
 }
 
-std::vector<Row> collect(Broker& broker) {
+std::vector<Row> collect_log_dirs(CoreContext& context) {
   std::vector<Row> rows;
-  for (const replica::RaftGroup* const group : broker.context().local_groups()) {
+  for (const replica::RaftGroup* const group : context.local_groups()) {
     const std::uint32_t id = group->id().value();
     for (const replica::Partition* partition : group->partitions()) {
       rows.push_back({id, partition->identity().topic, partition->identity().index,

@@ -3,8 +3,8 @@
 
 #include "../core/access.h"
 #include "../core/every_core.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -51,7 +51,7 @@ void handle_describe_producers(Broker& broker, Request& request) {
     }
   }
   ask_every_core(
-      broker.context().router(), [items](Broker& target) { return collect(target.context(), items); },
+      broker.context().router(), [items](CoreContext& target) { return collect(target, items); },
       [&broker, &request, answers, topics](const auto& cores) {
         bool enough = true;
         for (const auto& core : cores)

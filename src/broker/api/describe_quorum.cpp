@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "../cluster/quorum_status.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -28,7 +28,7 @@ struct QuorumRoom {
   }
 };
 
-void respond(Broker& broker, const QuorumCall& call);
+void respond_with_quorum(Broker& broker, const QuorumCall& call);
 std::span<const wire::DescribeQuorumResponse::Node> describe_nodes(const ClusterView& cluster,
                                                                    const QuorumRoom& room);
 void describe_group(CoreContext& context, const QuorumView& view,
@@ -49,17 +49,13 @@ void handle_describe_quorum(Broker& broker, Request& request) {
   request.state = const_cast<wire::DescribeQuorumRequest*>(asked);
   QuorumCall& call = calls[0];
   call.request = &request;
-  call.target = broker.context().router().core_of(RaftGroupId(0));
-  call.run = [](Call& base, Broker& target) {
-    target.quorum_status().enqueue(static_cast<QuorumCall&>(base));
-  };
-  call.done = [](Call& base, Broker& origin) { respond(origin, static_cast<QuorumCall&>(base)); };
-  broker.context().router().send(call);
+  Router& router = broker.context().router();
+  router.call<&QuorumStatus::enqueue, &respond_with_quorum>(router.core_of(RaftGroupId(0)), call);
 }
 
 namespace {
 
-void respond(Broker& broker, const QuorumCall& call) {
+void respond_with_quorum(Broker& broker, const QuorumCall& call) {
   Request& request = *call.request;
   const auto& asked = *static_cast<const wire::DescribeQuorumRequest*>(request.state);
   const std::size_t count = count_partitions(asked.topics);

@@ -5,8 +5,8 @@
 
 #include "../cluster/replica_lists.h"
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {

@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "../core/every_core.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "esc/broker/services.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -160,13 +160,13 @@ void respond(Broker& broker, Request& request, ElectState& state) {
 
 // Requests a leadership transfer from the current leader of each Raft group.
 void ask_leaders(CoreContext& context, std::vector<RaftGroupId> groups) {
-  notify_every_core(context.router(), [groups = std::move(groups)](Broker& target) {
+  notify_every_core(context.router(), [groups = std::move(groups)](CoreContext& target) {
     for (const RaftGroupId id : groups) {
-      replica::RaftGroup* const group = target.context().group(id);
+      replica::RaftGroup* const group = target.group(id);
       if (group == nullptr) continue;
       if (group->leading()) {
         group->hurry_balance();
-      } else if (group->leader() != NodeId(0) && group->leader() != target.context().options().node) {
+      } else if (group->leader() != NodeId(0) && group->leader() != target.options().node) {
         static_cast<void>(group->send_service(group->leader(), {.kind = kServiceBalance, .tag = 0}, {}));
       }
     }

@@ -1,7 +1,7 @@
 // Handles UpdateFeatures by rejecting every update. `esctl cluster upgrade` raises the feature level instead.
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "esc/wire/api/update_features.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {

@@ -12,9 +12,9 @@
 #include "../core/access.h"
 #include "../fetch/fetch_call.h"
 #include "../fetch/fetch_session.h"
-#include "../handlers.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -69,11 +69,16 @@ class ResponseList {
     answer.log_start_offset = item.log_start.value();
     answer.records.bytes = item.records;
     LeaderHints::note(request_, item.group, item.code, answer.current_leader);
+    if (!item.records.empty() && std::exchange(topics_noted_, topics_used_) != topics_used_)
+      note_topic(context);
     record_bytes_ += item.records.size();
     topics_[topics_used_ - 1].partitions = partitions_.subspan(first_, used_ - first_);
     context.metrics().fetched_bytes.add(item.records.size());
   }
   void respond(Broker& broker, std::int32_t session_id) const {
+    if (record_bytes_ > 0) request_.timeline.api = flight::Api::fetch;
+    request_.timeline.bytes = static_cast<std::uint32_t>(record_bytes_);
+    request_.timeline.gathered = broker.context().env().clock.now();
     wire::FetchResponse response;
     response.session_id = session_id;
     response.responses = topics_.first(topics_used_);
@@ -84,11 +89,20 @@ class ResponseList {
   }
 
  private:
+  void note_topic(const CoreContext& context) {
+    if (request_.timeline.topics.full()) return;
+    const auto& topic = topics_[topics_used_ - 1];
+    const bool by_id = request_.header.version >= kTopicIdsSince;
+    if (const TopicView* view = find_topic(context.cluster(), by_id, topic.topic_id, topic.topic))
+      request_.timeline.add_topic({.topic = view->hash});
+  }
+
   Request& request_;
   bool committed_only_;
   std::span<wire::FetchResponse::Topic> topics_;
   std::span<wire::FetchResponse::Partition> partitions_;
   std::size_t topics_used_ = 0;
+  std::size_t topics_noted_ = 0;  // in the request's timeline
   std::size_t used_ = 0;
   std::size_t first_ = 0;  // index of the current topic's first partition
   std::size_t record_bytes_ = 0;
@@ -109,14 +123,14 @@ void distribute_items(const Router& router, FetchState& state, std::size_t first
 FetchSession* session_or_reject(Broker& broker, Request& request);
 void end_wait(io::Timer& timer);
 void wait_for_parts(CoreContext& context, Request& request);
-void finish_wait(void* context);
-void wait_done(Call& base, Broker& broker);
+void finish_wait(Broker& broker, Request& request);
+void wait_done(CoreContext& context, FetchCall& call);
 void hurry(CoreContext& context, Request& request);
 void begin_read(Broker& broker, Request& request);
 bool give_buffers(Broker& broker, Request& request, FetchState& state);
 bool give_reads(Request& request, FetchState& state);
 std::uint64_t record_buffer_limit(const BufferPool& pool);
-void finish_read(void* context);
+void finish_read(Broker& broker, Request& request);
 void respond_to_fetch(Broker& broker, Request& request);
 void respond_with_updates(Broker& broker, Request& request, FetchState& state);
 void respond_with_all(Broker& broker, Request& request, FetchState& state);
@@ -137,7 +151,7 @@ void handle_fetch(Broker& broker, Request& request) {
   const auto session = broker.fetch_sessions().open(*request.connection, *fetch, by_id);
   if (!session) return reject(broker, request, session.error());
   const std::size_t count = *session == nullptr ? count_partitions(fetch->topics) : 0;
-  auto* const state = make_scatter<FetchState>(broker, request, count);
+  auto* const state = make_scatter<FetchState>(broker.context(), request, count);
   if (state == nullptr) return no_memory(broker, request);
   state->bytes_max = std::min(static_cast<std::uint32_t>(std::max(fetch->max_bytes, 0)),
                               broker.quotas().fetch_bytes_max(request.connection));
@@ -327,7 +341,7 @@ void wait_for_parts(CoreContext& context, Request& request) {
   const std::uint64_t missing = state.bytes_wanted - std::min(ready, state.bytes_wanted);
   const std::uint64_t share = state.over ? 0 : (missing + state.parts_used - 1) / state.parts_used;
   state.hurried = state.over;
-  state.gather.begin(&request, &finish_wait);
+  state.gather.begin(&request, &resume_handler<&finish_wait>);
   for (std::uint32_t core = 0; core < state.parts.size(); ++core) {
     FetchCall& call = state.parts[core];
     if (!has_partitions(call)) continue;
@@ -335,14 +349,12 @@ void wait_for_parts(CoreContext& context, Request& request) {
     call.bytes_wanted = state.hurried ? 0 : call.bytes_ready + share;
     call.hurried = false;
     call.out = true;
-    state.gather.send(context.router(), call, CoreId(core), &wait_for_records, &wait_done);
+    state.gather.send<&Fetches::wait_for_records, &wait_done>(context.router(), CoreId(core), call);
   }
   state.gather.sent();
 }
 
-void finish_wait(void* context) {
-  auto& request = *static_cast<Request*>(context);
-  Broker& broker = *request.broker;
+void finish_wait(Broker& broker, Request& request) {
   FetchState& state = state_of(request);
   if (state.session_id != 0) {
     FetchSession* const session = session_or_reject(broker, request);
@@ -364,16 +376,17 @@ void finish_wait(void* context) {
   for (const FetchCall& call : state.parts) {
     ready += call.bytes_ready;
     any_error = any_error || call.any_error;
+    // A wait for records is not latency.
+    if (call.has_waited) request.timeline.started = broker.context().env().clock.now();
   }
   if (state.over || any_error || ready >= state.bytes_wanted) return begin_read(broker, request);
   wait_for_parts(broker.context(), request);
 }
 
-void wait_done(Call& base, Broker& broker) {
-  auto& call = static_cast<FetchCall&>(base);
+void wait_done(CoreContext& context, FetchCall& call) {
   call.out = false;
   // This core has enough data, so end the wait on the others.
-  if (!call.gather->last()) hurry(broker.context(), *call.request);
+  if (!call.gather->last()) hurry(context, *call.request);
   call.gather->arrived();
 }
 
@@ -385,7 +398,7 @@ void hurry(CoreContext& context, Request& request) {
   for (std::uint32_t core = 0; core < state.parts.size(); ++core) {
     if (!state.parts[core].out) continue;
     state.hurries[core].fetch = &state.parts[core];
-    state.gather.send(context.router(), state.hurries[core], CoreId(core), &stop_waiting);
+    state.gather.send<&Fetches::stop_waiting>(context.router(), CoreId(core), state.hurries[core]);
   }
 }
 
@@ -401,9 +414,10 @@ void begin_read(Broker& broker, Request& request) {
     broker.request_manager().wait_for_response_memory(request, &begin_read);
     return;
   }
-  state.gather.begin(&request, &finish_read);
-  state.gather.send_parts(broker.context().router(), state.parts, &read_records,
-                          [](const FetchCall& call) { return !call.buffer.empty(); });
+  if (request.timeline.dispatched == 0) request.timeline.dispatched = broker.context().env().clock.now();
+  state.gather.begin(&request, &resume_handler<&finish_read>);
+  state.gather.send_parts<&Fetches::read_records>(broker.context().router(), state.parts,
+                                                  [](const FetchCall& call) { return !call.buffer.empty(); });
 }
 
 // Allocates the record buffers. Returns false if no memory is available now.
@@ -455,9 +469,7 @@ std::uint64_t record_buffer_limit(const BufferPool& pool) {
 }
 
 // Runs when every core has read. Repeats the read with a larger buffer if the first batch did not fit.
-void finish_read(void* context) {
-  auto& request = *static_cast<Request*>(context);
-  Broker& broker = *request.broker;
+void finish_read(Broker& broker, Request& request) {
   std::uint64_t read = 0;
   std::uint64_t needed = 0;
   for (FetchCall& call : state_of(request).parts) {

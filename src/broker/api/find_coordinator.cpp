@@ -6,8 +6,8 @@
 #include "../cluster/redirect.h"
 #include "../core/access.h"
 #include "../groups/coordinators.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {

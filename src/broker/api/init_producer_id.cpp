@@ -3,9 +3,9 @@
 #include "esc/wire/api/init_producer_id.h"
 
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../produce/producer_ids.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 #include "transactional_producers.h"
 
 namespace esc::broker {
@@ -13,6 +13,10 @@ namespace {
 
 RaftGroupId choose_group(const CoreContext& context);
 void respond(Broker& broker, Request& request, wire::ErrorCode code, std::int64_t id);
+
+void respond_with_producer_id(Broker& broker, const ProducerIdCall& call) {
+  respond(broker, *call.request, call.code, call.id);
+}
 
 }  // namespace
 
@@ -31,15 +35,8 @@ void handle_init_producer_id(Broker& broker, Request& request) {
   ProducerIdCall& call = calls[0];
   call.request = &request;
   call.group = choose_group(broker.context());
-  call.target = broker.context().router().core_of(call.group);
-  call.run = [](Call& base, Broker& target) {
-    target.producer_ids().enqueue(static_cast<ProducerIdCall&>(base));
-  };
-  call.done = [](Call& base, Broker& origin) {
-    const auto& done = static_cast<ProducerIdCall&>(base);
-    respond(origin, *done.request, done.code, done.id);
-  };
-  broker.context().router().send(call);
+  Router& router = broker.context().router();
+  router.call<&ProducerIds::enqueue, &respond_with_producer_id>(router.core_of(call.group), call);
 }
 
 namespace {

@@ -9,8 +9,8 @@
 
 #include "../core/scatter.h"
 #include "../fetch/failed_read.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -46,7 +46,7 @@ struct OffsetsState : Scatter<OffsetsCall> {
 void take_scratch(Broker& broker, Request& request, OffsetsState& state, CoreId core);
 bool is_by_time(const OffsetItem& item);
 void respond_to_offsets(Broker& broker, Request& request);
-void run_offsets(Call& base, Broker& broker);
+void run_offsets(CoreContext& context, OffsetsCall& call);
 void on_led(replica::CommitWaiter& waiter, Errc code);
 void continue_lookup(CoreContext& context, OffsetsCall& call);
 bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item);
@@ -59,7 +59,7 @@ void handle_list_offsets(Broker& broker, Request& request) {
   if (asked == nullptr) return;
   using Asked = wire::ListOffsetsRequest::Partition;
   auto* const state =
-      scatter_partitions<OffsetsState>(broker, request, asked->topics, auth::Operation::describe,
+      scatter_partitions<OffsetsState>(broker.context(), request, asked->topics, auth::Operation::describe,
                                        [asked](const Asked& partition, OffsetItem& item, const TopicView*) {
                                          item.committed_only = asked->isolation_level != 0;
                                          item.timestamp = partition.timestamp;
@@ -74,7 +74,7 @@ void handle_list_offsets(Broker& broker, Request& request) {
     state->parts[core].led = led;
     take_scratch(broker, request, *state, CoreId(core));
   }
-  state->send(broker, request, &run_offsets, &respond_to_offsets);
+  state->send<&run_offsets, &respond_to_offsets>(broker.context().router(), request);
 }
 
 namespace {
@@ -113,9 +113,8 @@ void respond_to_offsets(Broker& broker, Request& request) {
   broker.request_manager().respond(request, state.response);
 }
 
-void run_offsets(Call& base, Broker& broker) {
-  auto& call = static_cast<OffsetsCall&>(base);
-  call.owner = &broker;
+void run_offsets(CoreContext& context, OffsetsCall& call) {
+  call.owner = &context;
   call.cursor = call.first;
   call.waiting = 1;
   for (const OffsetItem* item = call.first; item != nullptr; item = item->next) {
@@ -124,15 +123,15 @@ void run_offsets(Call& base, Broker& broker) {
     waiter.context = &call;
     waiter.done = &on_led;
     ++call.waiting;
-    broker.context().group(item->group)->confirm_leadership(waiter);
+    context.group(item->group)->confirm_leadership(waiter);
   }
-  if (--call.waiting == 0) continue_lookup(broker.context(), call);
+  if (--call.waiting == 0) continue_lookup(context, call);
 }
 
 void on_led(replica::CommitWaiter& waiter, Errc code) {
   auto& call = *static_cast<OffsetsCall*>(waiter.context);
   if (code != Errc::ok) waiter.context = nullptr;  // makes is_led() return false
-  if (--call.waiting == 0) continue_lookup(call.owner->context(), call);
+  if (--call.waiting == 0) continue_lookup(*call.owner, call);
 }
 
 bool is_led(const OffsetsCall& call, RaftGroupId group) {
@@ -182,7 +181,7 @@ bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item) {
 
 void on_found(replica::TimeLookup& lookup, Errc code) {
   auto& call = *static_cast<OffsetsCall*>(lookup.context);
-  CoreContext& context = call.owner->context();
+  CoreContext& context = *call.owner;
   OffsetItem& item = *call.cursor;
   if (!context.group(item.group)->reader(item.partition).exists()) {
     item.code = wire::ErrorCode::unknown_topic_or_partition;

@@ -10,10 +10,11 @@
 #include "../cluster/redirect.h"
 #include "../cluster/replica_lists.h"
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "client_call.h"
 #include "esc/wire/api/describe_cluster.h"
 #include "esc/wire/api/describe_nodes.h"
+#include "handlers.h"
 #include "mutations.h"
 
 namespace esc::broker {
@@ -156,7 +157,7 @@ void handle_metadata(Broker& broker, Request& request) {
     respond_to_metadata(origin, *finished.request,
                         *static_cast<wire::MetadataRequest*>(finished.request->state), &finished);
   };
-  submit_admin_call(broker.context(), std::move(call));
+  submit_client_call(broker, std::move(call));
 }
 
 void handle_describe_cluster(Broker& broker, Request& request) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "../requests/quotas.h"
+#include "esc/broker/broker.h"
 
 namespace esc::broker {
 namespace {

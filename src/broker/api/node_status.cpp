@@ -14,11 +14,11 @@
 #include "../cluster/replica_watch.h"
 #include "../core/access.h"
 #include "../core/every_core.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "esc/broker/process_inspector.h"
 #include "esc/io/disk_report.h"
 #include "esc/obs/short_histogram.h"
+#include "handlers.h"
 #include "status_sections.h"
 
 namespace esc::broker {
@@ -52,13 +52,14 @@ struct Pace {
 
 bool is_still_authorized(Broker& broker, Request& request, Index authorization_known);
 void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, SharedSections sections);
-void collect_and_report(Broker& broker, Request& request, CanaryOutcomes canaries, std::int32_t sections);
+void collect_and_report(Broker& broker, Request& request, CanaryOutcomes canaries,
+                        const SharedSections& sections);
 void describe_canaries(const CanaryOutcomes& canaries, std::span<StatusResponse::Group> groups);
 void describe_topics(ClusterView& cluster, std::span<StatusResponse::Group> groups, StatusResponse& response);
 Pace measure(CoreContext& context);
 void describe_pace(const Pace& total, StatusResponse& response);
 void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total,
-             const StatusSections& sections);
+             StatusSections& sections);
 std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& disk,
                            std::span<StatusResponse::Disk> out);
 void describe_groups(Broker& broker, const StatusRoom& room);
@@ -95,7 +96,7 @@ std::string_view visible_subject(const Access& access, std::string_view subject)
 void handle_node_status(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::NodeStatusRequest>(request);
   if (asked == nullptr) return;
-  const std::int32_t sections = asked->sections;
+  const auto sections = std::make_shared<StatusSections>(*asked);
   if (asked->canary_groups.empty()) return collect_and_report(broker, request, {}, sections);
   CanaryOutcomes wanted(broker.context().options().groups);
   for (const std::int32_t group : asked->canary_groups) {
@@ -126,7 +127,8 @@ bool is_still_authorized(Broker& broker, Request& request, Index authorization_k
   return false;
 }
 
-void collect_and_report(Broker& broker, Request& request, CanaryOutcomes canaries, std::int32_t sections) {
+void collect_and_report(Broker& broker, Request& request, CanaryOutcomes canaries,
+                        const SharedSections& sections) {
   const Index authorization_known = broker.context().cluster().authorization_changed_at();
   collect_sections(
       broker, request, sections,
@@ -150,7 +152,7 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
     room.groups[id.value()].group_id = static_cast<std::int32_t>(id.value());
     room.groups[id.value()].core = static_cast<std::int32_t>(broker.context().router().core_of(id).value());
   }
-  ask_every_core(
+  ask_every_core<Broker>(
       broker.context().router(),
       [room](Broker& target) {
         describe_groups(target, room);
@@ -231,7 +233,7 @@ void describe_pace(const Pace& total, StatusResponse& response) {
 }
 
 void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> groups, const Pace& total,
-             const StatusSections& sections) {
+             StatusSections& sections) {
   const BrokerOptions& options = broker.context().options();
   StatusResponse response;
   response.node_id = to_wire(options.node);

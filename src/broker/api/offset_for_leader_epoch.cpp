@@ -3,8 +3,8 @@
 #include "esc/wire/api/offset_for_leader_epoch.h"
 
 #include "../core/scatter.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -36,13 +36,14 @@ void handle_offset_for_leader_epoch(Broker& broker, Request& request) {
   using Asked = wire::OffsetForLeaderEpochRequest::Partition;
   std::optional<auth::Operation> needed = auth::Operation::describe;
   if (Access(broker.context(), request).has_on_cluster(auth::Operation::cluster_action)) needed.reset();
-  auto* const state = scatter_partitions<EpochState>(
-      broker, request, asked->topics, needed, [](const Asked& partition, EpochItem& item, const TopicView*) {
-        item.current_epoch = partition.current_leader_epoch;
-        item.epoch = partition.leader_epoch;
-      });
+  auto* const state =
+      scatter_partitions<EpochState>(broker.context(), request, asked->topics, needed,
+                                     [](const Asked& partition, EpochItem& item, const TopicView*) {
+                                       item.current_epoch = partition.current_leader_epoch;
+                                       item.epoch = partition.leader_epoch;
+                                     });
   if (state == nullptr) return broker.request_manager().protocol_error(request, "no memory for the request");
-  state->send(broker, request, &visit_items<EpochPart, &visit>, &finish_epochs);
+  state->send<&visit_items<EpochPart, &visit>, &finish_epochs>(broker.context().router(), request);
 }
 
 namespace {
@@ -58,7 +59,7 @@ void finish_epochs(Broker& broker, Request& request) {
 }
 
 void visit(EpochPart& call, EpochItem& item) {
-  const replica::RaftGroup& group = *call.owner->context().group(item.group);
+  const replica::RaftGroup& group = *call.owner->group(item.group);
   const replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition != nullptr, item.current_epoch);
   if (item.code == wire::ErrorCode::none) item.found = group.end_of_epoch(*partition, item.epoch);

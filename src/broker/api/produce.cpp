@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "../handlers.h"
 #include "../produce/produce_round.h"
 #include "../requests/quotas.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -21,7 +21,7 @@ struct ProduceState {
 
 ProduceState* make_state(Broker& broker, Request& request, const wire::ProduceRequest& produce);
 void fill_state(Broker& broker, Request& request, const wire::ProduceRequest& produce, ProduceState& state);
-void finish(void* context);
+void finish_produce(Broker& broker, Request& request);
 
 }  // namespace
 
@@ -36,17 +36,15 @@ void handle_produce(Broker& broker, Request& request) {
   state->terms =
       make_terms(broker.context(), request, produce->acks, produce->timeout_ms, produce->transactional_id);
   fill_state(broker, request, *produce, *state);
-  state->round.send(broker, request, state->terms, &request, &finish);
+  state->round.send(broker.produce_path(), request, state->terms, &request, &resume_handler<&finish_produce>);
 }
 
 namespace {
 
-void finish(void* context) {
-  auto& request = *static_cast<Request*>(context);
-  Broker& broker = *request.broker;
+void finish_produce(Broker& broker, Request& request) {
   auto& state = *static_cast<ProduceState*>(request.state);
-  const bool any_error = state.round.settle(broker);
-  respond_to_produce(broker, request, state.terms, state.topics, any_error);
+  const bool any_error = state.round.settle(broker.produce_path());
+  respond_to_produce(broker.produce_path(), request, state.terms, state.topics, any_error);
 }
 
 void fill_state(Broker& broker, Request& request, const wire::ProduceRequest& produce, ProduceState& state) {
@@ -56,12 +54,14 @@ void fill_state(Broker& broker, Request& request, const wire::ProduceRequest& pr
     const bool by_id = request.header.version >= wire::kProduceTopicIdsSince;
     const TopicView* view = find_topic(broker.context().cluster(), by_id, topic.topic_id, topic.name);
     const ProduceTerms terms = terms_of_topic(broker.context(), request, state.terms, view, topic.name);
+    note_topic(request, view);
     const std::size_t first = at;
     for (const auto& partition : topic.partition_data) {
       ProduceItem& item = state.round.items[at];
       item.answer = &state.partitions[at++];
       item.answer->index = partition.index;
-      prepare_item(broker, request.memory, terms, view, partition.index, partition.records, item);
+      prepare_item(broker.produce_path(), request.memory, terms, view, partition.index, partition.records,
+                   item);
     }
     state.topics[t].name = request.memory.keep(topic.name);  // the request buffer may be freed early
     state.topics[t].topic_id = topic.topic_id;
@@ -72,7 +72,8 @@ void fill_state(Broker& broker, Request& request, const wire::ProduceRequest& pr
 ProduceState* make_state(Broker& broker, Request& request, const wire::ProduceRequest& produce) {
   const std::size_t partitions = count_partitions(produce.topic_data);
   const auto states = request.memory.allocate<ProduceState>(1);
-  if (states.data() == nullptr || !states[0].round.prepare(broker, request.memory, partitions))
+  if (states.data() == nullptr ||
+      !states[0].round.prepare(broker.context().router(), request.memory, partitions))
     return nullptr;
   ProduceState& state = states[0];
   state.partitions = request.memory.allocate<wire::ProduceResponse::Partition>(partitions);

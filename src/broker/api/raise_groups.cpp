@@ -1,9 +1,9 @@
 // Handles RaiseGroups, an escd extension that increases the number of Raft groups.
 #include "esc/wire/api/raise_groups.h"
 
-#include "../admin/admin_call.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "client_call.h"
+#include "handlers.h"
 
 namespace esc::broker {
 
@@ -18,7 +18,7 @@ void handle_raise_groups(Broker& broker, Request& request) {
   };
   auto call = std::make_unique<AdminCall>(request, answer);
   call->admin_requests.emplace_back(RaiseRaftGroupCount{.groups = asked->groups});
-  submit_admin_call(broker.context(), std::move(call));
+  submit_client_call(broker, std::move(call));
 }
 
 }  // namespace esc::broker

@@ -5,11 +5,11 @@
 
 #include <algorithm>
 
-#include "../admin/admin_call.h"
 #include "../cluster/replica_lists.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "client_call.h"
 #include "esc/wire/api/list_partition_reassignments.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -101,7 +101,7 @@ void handle_alter_partition_reassignments(Broker& broker, Request& request) {
   states[0].response.responses = topics;
   states[0].response.allow_replication_factor_change = asked->allow_replication_factor_change;
   request.state = states.data();
-  submit_admin_call(broker.context(), std::move(call));
+  submit_client_call(broker, std::move(call));
 }
 
 void handle_list_partition_reassignments(Broker& broker, Request& request) {

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "../cluster/catalog_waiters.h"
-#include "../handlers.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
 #include "esc/auth/node_access.h"
@@ -19,6 +18,7 @@
 #include "esc/broker/token_validator.h"
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -32,7 +32,7 @@ constexpr Nanos kKeyPause = 500 * kMillisecond;
 constexpr WallMs kSessionMsMax = 365LL * 24 * 3600 * 1000;
 
 // Verifies a PLAIN password on the side thread, because hashing is slow.
-struct PasswordCheck : SideCall {
+struct PasswordCheck : SideCall, RouterOwned {
   Request* request = nullptr;
   Claim claim;
   std::string password;
@@ -40,7 +40,7 @@ struct PasswordCheck : SideCall {
 };
 
 // Verifies an OAUTHBEARER token's signature on the side thread.
-struct TokenCheck : SideCall {
+struct TokenCheck : SideCall, RouterOwned {
   Request* request = nullptr;
   TokenValidator* token_validator = nullptr;
   auth::Bearer told;
@@ -211,14 +211,21 @@ void close_without_response(Broker& broker, Request& request, std::string_view r
   broker.request_manager().complete(request);
 }
 
-void end_check(SideCall& call, Broker& broker) {
-  const std::unique_ptr<PasswordCheck> check(&static_cast<PasswordCheck&>(call));
-  Request& request = *check->request;
-  Claim& claim = check->claim;
+void verify_password(PasswordCheck& check) {
+  Claim& claim = check.claim;
+  check.right = auth::is_password_of(claim.credential, check.password);
+  if (check.right || !claim.former) return;
+  check.right = auth::is_password_of(*claim.former, check.password);
+  claim.ends_at = claim.former_ends_at;
+}
+
+void end_check(Broker& broker, PasswordCheck& check) {
+  Request& request = *check.request;
+  Claim& claim = check.claim;
   --broker.authenticator().checks;
   if (request.connection == nullptr) return broker.request_manager().complete(request);
   if (!claim.objection.empty()) return reject(broker, request, claim.name, claim.objection);
-  if (!check->right) return reject(broker, request, claim.name, "the password is wrong");
+  if (!check.right) return reject(broker, request, claim.name, "the password is wrong");
   admit(broker, request, std::move(claim), {});
 }
 
@@ -233,20 +240,11 @@ void authenticate_plain(Broker& broker, Request& request, std::string_view messa
   check->request = &request;
   check->claim = std::move(*claim);
   check->password = told->password;
-  check->run = [](SideCall& call) {
-    auto& self = static_cast<PasswordCheck&>(call);
-    Claim& claim = self.claim;
-    self.right = auth::is_password_of(claim.credential, self.password);
-    if (self.right || !claim.former) return;
-    self.right = auth::is_password_of(*claim.former, self.password);
-    claim.ends_at = claim.former_ends_at;
-  };
-  check->done = &end_check;
   check->unauthenticated = true;
   request.connection->login().chosen.reset();
   broker.request_manager().release_frame(request);
   ++broker.authenticator().checks;
-  broker.context().router().send_to_side_thread(*check.release());
+  broker.context().router().call_side_thread<&verify_password, &end_check>(std::move(check));
 }
 
 // --- tokens -------------------------------------------------------------------------------------------
@@ -257,10 +255,18 @@ void reject_token(Broker& broker, Request& request, std::string_view user, std::
   send_message(broker, request, R"({"status":"invalid_token"})");
 }
 
+void verify_token(TokenCheck& check) {
+  check.found = check.token_validator->validate(check.told.token, check.time);
+  check.issuer_lacks_key = !check.found && check.token_validator->issuer_lacks_key(check.told.token);
+}
+
+void end_token_check(Broker& broker, TokenCheck& call);
+
 void look_at_token(Broker& broker, std::unique_ptr<TokenCheck> check) {
   check->time = broker.context().router().time();
   ++broker.authenticator().checks;
-  broker.context().router().send_to_side_thread(*check.release());
+  Router& router = broker.context().router();
+  router.call_side_thread<&verify_token, &end_token_check>(router.keep(std::move(check)));
 }
 
 // Waits while the node refreshes the issuer's keys. If the refresh fails, the token may still be valid and is
@@ -274,9 +280,9 @@ void wait_for_key(Broker& broker, std::unique_ptr<TokenCheck> check) {
     return reject_token(broker, request, "", check->found.error().message);
   if (timed_out || context.shutting_down())
     return close_without_response(broker, request, check->found.error().message);
-  request.timer.context = check.release();
+  request.timer.context = &context.router().keep(std::move(check));
   request.timer.fire = [](io::Timer& timer) {
-    std::unique_ptr<TokenCheck> waiting(static_cast<TokenCheck*>(timer.context));
+    auto waiting = Router::reclaim(*static_cast<TokenCheck*>(timer.context));
     Request& asked = *waiting->request;
     if (asked.connection == nullptr) return asked.broker->request_manager().complete(asked);
     if (asked.broker->authenticator().checks >= kChecksMax)
@@ -287,8 +293,8 @@ void wait_for_key(Broker& broker, std::unique_ptr<TokenCheck> check) {
   context.env().clock.arm(request.timer, now + kKeyPause);
 }
 
-void end_token_check(SideCall& call, Broker& broker) {
-  std::unique_ptr<TokenCheck> check(&static_cast<TokenCheck&>(call));
+void end_token_check(Broker& broker, TokenCheck& call) {
+  auto check = Router::reclaim(call);
   Request& request = *check->request;
   const Result<auth::Token>& found = check->found;
   --broker.authenticator().checks;
@@ -316,12 +322,6 @@ void authenticate_bearer(Broker& broker, Request& request, std::string_view mess
   check->request = &request;
   check->token_validator = broker.context().options().tokens;
   check->told = std::move(*told);
-  check->run = [](SideCall& call) {
-    auto& self = static_cast<TokenCheck&>(call);
-    self.found = self.token_validator->validate(self.told.token, self.time);
-    self.issuer_lacks_key = !self.found && self.token_validator->issuer_lacks_key(self.told.token);
-  };
-  check->done = &end_token_check;
   check->unauthenticated = true;
   request.connection->login().chosen.reset();
   broker.request_manager().release_frame(request);

@@ -18,8 +18,9 @@ namespace {
 
 namespace section = wire::status_section;
 
+constexpr std::int32_t kRecorderSections = section::kSlowRequests | section::kLatencyBudgets;
 constexpr std::int32_t kKnownSections =
-    section::kSettings | section::kClients | section::kAbortMarkers | section::kDocuments;
+    section::kSettings | section::kClients | section::kAbortMarkers | section::kDocuments | kRecorderSections;
 
 // ACLs cannot filter the server log, which also has the audit log and the causes of failed authentications.
 std::int32_t allowed_sections(CoreContext& context, const Request& request) {
@@ -29,7 +30,8 @@ std::int32_t allowed_sections(CoreContext& context, const Request& request) {
   };
   const bool is_open = access.unlimited() && request.connection != nullptr &&
                        !context.options().rules_of(request.connection->listener()).requires_authentication;
-  return section::kAbortMarkers | (may(auth::Operation::describe_configs) ? section::kSettings : 0) |
+  return section::kAbortMarkers | kRecorderSections |
+         (may(auth::Operation::describe_configs) ? section::kSettings : 0) |
          (may(auth::Operation::alter) ? section::kClients : 0) |
          (request.client().administrator || is_open ? section::kDocuments : 0);
 }
@@ -48,33 +50,36 @@ std::map<std::string, std::int64_t> count_abort_markers(CoreContext& context) {
   return counts;
 }
 
-struct DocumentCall : SideCall {
+struct DocumentCall : SideCall, RouterOwned {
   const ProcessInspector* inspector = nullptr;
   std::vector<std::int32_t> nodes;
   SharedSections sections;
   std::function<void(SharedSections)> then;
 };
 
+void write_documents(const DocumentCall& call) {
+  if ((call.sections->collected & section::kLatencyBudgets) != 0)
+    call.sections->budgets = call.inspector->budgets();
+  for (const std::int32_t each : {section::kMetrics, section::kHistory, section::kServerLog}) {
+    if ((call.sections->collected & each) != 0)
+      call.sections->documents[each] = call.inspector->document(each, call.nodes);
+  }
+}
+
+void finish_documents(const DocumentCall& call) {
+  call.then(call.sections);
+}
+
 void render_documents(CoreContext& context, SharedSections sections,
                       std::function<void(SharedSections)> done) {
-  if ((sections->collected & section::kDocuments) == 0) return done(std::move(sections));
+  if ((sections->collected & (section::kDocuments | section::kLatencyBudgets)) == 0)
+    return done(std::move(sections));
   auto call = std::make_unique<DocumentCall>();
   call->inspector = context.options().inspector;
   for (const NodeView& node : context.cluster().nodes()) call->nodes.push_back(to_wire(node.record.node));
   call->sections = std::move(sections);
   call->then = std::move(done);
-  call->run = [](SideCall& base) {
-    const auto& self = static_cast<DocumentCall&>(base);
-    for (const std::int32_t each : {section::kMetrics, section::kHistory, section::kServerLog}) {
-      if ((self.sections->collected & each) != 0)
-        self.sections->documents[each] = self.inspector->document(each, self.nodes);
-    }
-  };
-  call->done = [](SideCall& base, Broker&) {
-    const std::unique_ptr<DocumentCall> self(&static_cast<DocumentCall&>(base));
-    self->then(self->sections);
-  };
-  context.router().send_to_side_thread(*call.release());
+  context.router().call_side_thread<&write_documents, &finish_documents>(std::move(call));
 }
 
 void collect_clients_and_documents(CoreContext& context, const std::shared_ptr<StatusSections>& sections,
@@ -84,6 +89,35 @@ void collect_clients_and_documents(CoreContext& context, const std::shared_ptr<S
     sections->clients = std::move(all);
     render_documents(context, sections, done);
   });
+}
+
+void collect_from_cores(CoreContext& context, const SharedSections& sections,
+                        std::function<void(SharedSections)> done) {
+  if ((sections->collected & section::kAbortMarkers) == 0)
+    return collect_clients_and_documents(context, sections, done);
+  ask_every_core(context.router(), &count_abort_markers,
+                 [&context, sections, done = std::move(done)](const auto& cores) {
+                   for (const auto& core : cores) {
+                     for (const auto& [topic, count] : core.answer) sections->abort_markers[topic] += count;
+                   }
+                   collect_clients_and_documents(context, sections, done);
+                 });
+}
+
+std::vector<wire::LatencyBudget> list_budgets(const std::vector<flight::BudgetUse>& budgets,
+                                              const Access& access) {
+  std::vector<wire::LatencyBudget> listed;
+  for (const flight::BudgetUse& use : budgets) {
+    if (!use.topic.empty() && !access.allows(auth::Operation::describe, auth::ResourceType::topic, use.topic))
+      continue;
+    listed.push_back({.topic = use.topic,
+                      .budget_us = use.limit / kMicrosecond,
+                      .hour_requests = static_cast<std::int64_t>(use.hour.requests),
+                      .hour_over = static_cast<std::int64_t>(use.hour.over),
+                      .day_requests = static_cast<std::int64_t>(use.day.requests),
+                      .day_over = static_cast<std::int64_t>(use.day.over)});
+  }
+  return listed;
 }
 
 std::vector<wire::NodeStatusResponse::Setting> list_settings(const std::vector<Setting>& settings) {
@@ -104,28 +138,23 @@ std::vector<wire::NodeStatusResponse::Setting> list_settings(const std::vector<S
 
 }  // namespace
 
-void collect_sections(Broker& broker, const Request& request, std::int32_t requested,
+void collect_sections(Broker& broker, Request& request, const SharedSections& sections,
                       std::function<void(SharedSections)> done) {
   CoreContext& context = broker.context();
-  const auto sections = std::make_shared<StatusSections>();
-  sections->requested = requested & kKnownSections;
-  if (context.options().inspector == nullptr) sections->requested &= ~section::kDocuments;
+  sections->requested &= kKnownSections;
+  if (context.options().inspector == nullptr)
+    sections->requested &= ~(section::kDocuments | kRecorderSections);
   if (sections->requested == 0) return done(sections);
   sections->collected = sections->requested & allowed_sections(context, request);
-  if ((sections->collected & section::kAbortMarkers) == 0)
-    return collect_clients_and_documents(context, sections, done);
-  ask_every_core(
-      context.router(), [](Broker& target) { return count_abort_markers(target.context()); },
-      [&context, sections, done = std::move(done)](const auto& cores) {
-        for (const auto& core : cores) {
-          for (const auto& [topic, count] : core.answer) sections->abort_markers[topic] += count;
-        }
-        collect_clients_and_documents(context, sections, done);
-      });
+  if ((sections->collected & section::kSlowRequests) == 0 || !sections->slow.admit(context, request))
+    return collect_from_cores(context, sections, std::move(done));
+  broker.request_manager().release_frame(request);  // the wait may be long
+  sections->slow.collect(
+      context, [&context, sections, done = std::move(done)] { collect_from_cores(context, sections, done); });
 }
 
 void respond_with_sections(Broker& broker, Request& request, wire::NodeStatusResponse response,
-                           const StatusSections& sections) {
+                           StatusSections& sections) {
   CoreContext& context = broker.context();
   response.sections = sections.collected & allowed_sections(context, request);
   response.denied_sections = sections.requested & ~response.sections;
@@ -155,6 +184,10 @@ void respond_with_sections(Broker& broker, Request& request, wire::NodeStatusRes
     if (has(bit)) documents.push_back({bit, as_bytes(text)});
   }
   response.documents = documents;
+
+  const auto budgets = list_budgets(sections.budgets, access);
+  response.latency_budgets = budgets;
+  if (has(section::kSlowRequests)) sections.slow.describe(context, request, response);
   broker.request_manager().respond(request, response);
 }
 

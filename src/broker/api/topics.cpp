@@ -5,12 +5,13 @@
 #include "../admin/controller.h"
 #include "../cluster/replica_lists.h"
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "client_call.h"
 #include "esc/wire/api/create_partitions.h"
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/delete_topics.h"
 #include "esc/wire/api/node_status.h"
+#include "handlers.h"
 #include "mutations.h"
 #include "shown_settings.h"
 
@@ -80,7 +81,7 @@ void handle_create_topics(Broker& broker, Request& request) {
   }
   reject_duplicates<CreateTopic>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictCreation);
-  submit_admin_call(broker.context(), std::move(call));
+  submit_client_call(broker, std::move(call));
 }
 
 void handle_delete_topics(Broker& broker, Request& request) {
@@ -99,7 +100,7 @@ void handle_delete_topics(Broker& broker, Request& request) {
     authorize_deletion(broker.context().cluster(), access, admin_request);
   reject_duplicates<DeleteTopic>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictDeletion);
-  submit_admin_call(broker.context(), std::move(call));
+  submit_client_call(broker, std::move(call));
 }
 
 void handle_create_partitions(Broker& broker, Request& request) {
@@ -119,7 +120,7 @@ void handle_create_partitions(Broker& broker, Request& request) {
   }
   reject_duplicates<AddPartitions>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictGrowth);
-  submit_admin_call(broker.context(), std::move(call));
+  submit_client_call(broker, std::move(call));
 }
 
 namespace {

@@ -3,13 +3,13 @@
 #include "transactional_producers.h"
 
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
 #include "../transactions/transactions.h"
 #include "esc/wire/api/add_offsets_to_txn.h"
 #include "esc/wire/api/add_partitions_to_txn.h"
 #include "esc/wire/api/end_txn.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -37,7 +37,7 @@ txn::Request request_of(txn::Request::Kind kind, const Request& request, std::st
 // Responds with `rejection` if it is an error, and otherwise with the coordinator's result.
 template <class Response>
 void pass_to_coordinator(Broker& broker, Request& request, wire::ErrorCode rejection, txn::Request wanted) {
-  const auto respond = [&request](Broker& origin, const txn::Response& answer) {
+  const auto respond = [&broker, &request](const txn::Response& answer) {
     Response response;
     response.error_code = in_version_of(request, answer.code);
     if constexpr (requires { response.producer_id; }) {
@@ -45,9 +45,9 @@ void pass_to_coordinator(Broker& broker, Request& request, wire::ErrorCode rejec
       response.producer_epoch = answer.owner.epoch;
     }
     request.close_after = answer.hang_up;
-    origin.request_manager().respond(request, response);
+    broker.request_manager().respond(request, response);
   };
-  if (rejection != wire::ErrorCode::none) return respond(broker, {.code = rejection});
+  if (rejection != wire::ErrorCode::none) return respond({.code = rejection});
   broker.request_manager().release_frame(request);
   ask_coordinator(broker.context(), std::move(wanted), respond);
 }
@@ -130,15 +130,15 @@ void handle_add_partitions_to_txn(Broker& broker, Request& request) {
       wanted.partitions.push_back(found->id);
     }
   }
-  const auto respond = [&request, topics, answers](Broker& origin, const txn::Response& answer) {
+  const auto respond = [&broker, &request, topics, answers](const txn::Response& answer) {
     for (Response::Partition& each : answers)
       if (each.error_code == wire::ErrorCode::none) each.error_code = in_version_of(request, answer.code);
     Response response;
     response.topics = topics;
-    origin.request_manager().respond(request, response);
+    broker.request_manager().respond(request, response);
   };
   if (answers.empty() || wanted.partitions.size() < answers.size())
-    return respond(broker, {.code = wire::ErrorCode::operation_not_attempted});
+    return respond({.code = wire::ErrorCode::operation_not_attempted});
   ask_coordinator(context, std::move(wanted), respond);
 }
 

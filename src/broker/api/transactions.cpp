@@ -7,12 +7,12 @@
 
 #include "../core/access.h"
 #include "../core/every_core.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "../transactions/transactions.h"
 #include "esc/coord/topic_pattern.h"
 #include "esc/wire/api/describe_transactions.h"
 #include "esc/wire/api/list_transactions.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -126,7 +126,7 @@ void handle_list_transactions(Broker& broker, Request& request) {
     response.error_code = wire::ErrorCode::invalid_regular_expression;
     return broker.request_manager().respond(request, response);
   }
-  ask_every_core(
+  ask_every_core<Broker>(
       broker.context().router(),
       [asked, pattern](Broker& target) { return list_transactions_of(target, *asked, pattern.get()); },
       [&broker, &request, asked](const auto& cores) {
@@ -153,7 +153,7 @@ void handle_describe_transactions(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::DescribeTransactionsRequest>(request);
   if (asked == nullptr) return;
   const auto ids = asked->transactional_ids;
-  ask_every_core(
+  ask_every_core<Broker>(
       broker.context().router(), [ids](Broker& target) { return describe_transactions_of(target, ids); },
       [&broker, &request, ids](const auto& cores) {
         const Access access(broker.context(), request);

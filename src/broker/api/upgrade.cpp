@@ -4,13 +4,13 @@
 
 #include "../admin/controller.h"
 #include "../core/access.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
 
-void upgrade_request_done(Call& base, Broker& broker);
+void upgrade_request_done(Broker& broker, const FeatureLevelRequest& admin_request);
 std::int16_t number(FeatureLevel level);
 
 }  // namespace
@@ -27,25 +27,21 @@ void handle_upgrade(Broker& broker, Request& request) {
     response.error_message = kNotAuthorized;
     return broker.request_manager().respond(request, response);
   }
-  FeatureLevelRequest& admin_request = *std::make_unique<FeatureLevelRequest>().release();
-  admin_request.request = &request;
-  admin_request.finalize = asked->finalize;
-  admin_request.target = broker.context().router().core_of(RaftGroupId(0));
-  admin_request.run = [](Call& base, Broker& target) {
-    target.controller().upgrade().enqueue(static_cast<FeatureLevelRequest&>(base));
-  };
-  admin_request.done = &upgrade_request_done;
-  broker.context().router().send(admin_request);
+  auto admin_request = std::make_unique<FeatureLevelRequest>();
+  admin_request->request = &request;
+  admin_request->finalize = asked->finalize;
+  Router& router = broker.context().router();
+  router.call<&Upgrade::enqueue, &upgrade_request_done>(router.core_of(RaftGroupId(0)),
+                                                        std::move(admin_request));
 }
 
 namespace {
 
-void upgrade_request_done(Call& base, Broker& broker) {
-  const std::unique_ptr<FeatureLevelRequest> admin_request(&static_cast<FeatureLevelRequest&>(base));
+void upgrade_request_done(Broker& broker, const FeatureLevelRequest& admin_request) {
   const Nanos now = broker.context().env().clock.now();
   const FeatureLevel level = broker.context().cluster().level();
   std::vector<wire::UpgradeResponse::Node> nodes;
-  for (const NodeFeatureLevel& node : admin_request->nodes) {
+  for (const NodeFeatureLevel& node : admin_request.nodes) {
     const std::int64_t ago = node.level_max == FeatureLevel(0) ? 0 : std::max<Nanos>(0, now - node.seen_at);
     nodes.push_back({to_wire(node.node), number(node.level_max), ago / kMillisecond});
   }
@@ -54,13 +50,13 @@ void upgrade_request_done(Call& base, Broker& broker) {
     if (news.since > level) brings.push_back(news.what);
   }
   wire::UpgradeResponse response;
-  response.error_code = admin_request->code;
-  response.error_message = admin_request->message;
+  response.error_code = admin_request.code;
+  response.error_message = admin_request.message;
   response.level = number(level);
   response.level_max = number(kFeatureLevelMax);
   response.nodes = nodes;
   response.brings = brings;
-  broker.request_manager().respond(*admin_request->request, response);
+  broker.request_manager().respond(*admin_request.request, response);
 }
 
 std::int16_t number(FeatureLevel level) {

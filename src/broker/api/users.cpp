@@ -6,15 +6,15 @@
 #include <memory>
 
 #include "../admin/admin_audit.h"
-#include "../admin/admin_call.h"
 #include "../admin/user_change.h"
-#include "../handlers.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
+#include "client_call.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/alter_user_scram_credentials.h"
 #include "esc/wire/api/describe_user_scram_credentials.h"
 #include "esc/wire/api/describe_users.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -58,7 +58,7 @@ bool is_rejected(const CatalogRequest& admin_request) {
 // Responds without contacting the controller if every change is already rejected.
 void submit_users(Broker& broker, std::unique_ptr<AdminCall> call) {
   if (!std::ranges::all_of(call->admin_requests, is_rejected))
-    return submit_admin_call(broker.context(), std::move(call));
+    return submit_client_call(broker, std::move(call));
   audit_admin_requests(broker.context(), call->request->client(), call->admin_requests);
   call->finish(broker, *call);
 }

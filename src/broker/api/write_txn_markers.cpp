@@ -5,9 +5,9 @@
 
 #include "../core/access.h"
 #include "../core/every_core.h"
-#include "../handlers.h"
 #include "../requests/respond.h"
 #include "../transactions/transactions.h"
+#include "handlers.h"
 
 namespace esc::broker {
 namespace {
@@ -69,7 +69,7 @@ void advance_aborts(io::Timer& timer) {
   Broker& broker = *request.broker;
   // Respond now if the connection fired the timer early.
   if (broker.context().env().clock.now() < state.next_look) return respond_to_aborts(broker, request, state);
-  ask_every_core(
+  ask_every_core<Broker>(
       broker.context().router(),
       [&state](Broker& target) {
         for (PendingAbort& pending_abort : state.pending_aborts) {

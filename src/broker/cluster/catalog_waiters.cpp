@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <memory>
 
+#include "../core/api_rules.h"
 #include "../core/waiting_calls.h"
-#include "../handlers.h"
 #include "../requests/connection.h"
 #include "client_address.h"
 #include "esc/broker/services.h"
@@ -22,33 +22,26 @@ bool is_gone(const Request& request) {
 
 }  // namespace
 
-CatalogWaiters::~CatalogWaiters() {
-  while (!forwarded_.empty()) delete static_cast<ForwardedRequest*>(&forwarded_.pop_front());
-}
-
 bool CatalogWaiters::holds_up(const Request& request) const {
-  const wire::ApiKey api = request.header.api->key;
-  if (allowed_before_authentication(api)) return false;  // these handlers decide when to wait
+  const ApiRules& api = api_rules(request.header);
+  if (api.before_authentication) return false;  // these handlers decide when to wait
   return !can_authorize_client(context_, request) ||
-         ((!context_.cluster().current() || !waiting_.empty()) && asks_for_topics(api));
+         ((!context_.cluster().current() || !waiting_.empty()) && api.needs_current_catalog);
 }
 
 void CatalogWaiters::hold(Request& request) {
   if (!request_manager_.detach_frame(request)) return;
   // Another node would advertise the first listener's addresses and does not know the client's identity. It
   // might not enforce ACLs either, because its configuration file can differ.
-  if (is_lookup_api(request.header.api->key) && uses_first_listener(request) &&
+  if (api_rules(request.header).is_lookup && uses_first_listener(request) &&
       can_authorize_client(context_, request) && context_.options().authorization != AuthorizationMode::on)
     return pass_on(request);
   waiting_.push_back(&request);
 }
 
 std::uint32_t CatalogWaiters::do_work(Nanos now) {
-  std::uint32_t work = poll_waiting_calls(forwarded_, [&](Call& call) {
-    const bool over = is_over(static_cast<ForwardedRequest&>(call), now);
-    if (over) context_.router().reply(call);
-    return over;
-  });
+  std::uint32_t work = reply_to_finished(context_.router(), forwarded_,
+                                         [&](ForwardedRequest& call) { return is_over(call, now); });
   while (!waiting_.empty()) {
     Request& request = *waiting_.front();
     const bool gone = is_gone(request);
@@ -57,7 +50,7 @@ std::uint32_t CatalogWaiters::do_work(Nanos now) {
     waiting_.pop_front();
     ++work;
     if (known && !gone) {
-      run_handler(*request.broker, request);
+      resume_(*request.broker, request);
     } else {
       redirect_client(context_, request_manager_, request);
     }
@@ -72,17 +65,14 @@ void CatalogWaiters::pass_on(Request& request) {
   forwarded->request = &request;
   forwarded->frame.assign(request.frame.begin(), request.frame.end());
   forwarded->deadline = request.started + kTimeout;
-  forwarded->target = context_.router().core_of(RaftGroupId(0));
-  forwarded->run = [](Call& base, Broker& target) {
-    CatalogWaiters& there = target.catalog_waiters();
-    static_cast<ForwardedRequest&>(base).tag = ++there.last_tag_;
-    there.forwarded_.push_back(base);
-  };
-  forwarded->done = [](Call& base, Broker& origin) {
-    const std::unique_ptr<ForwardedRequest> owned(&static_cast<ForwardedRequest&>(base));
-    origin.catalog_waiters().take_response(*owned);
-  };
-  context_.router().send(*forwarded.release());
+  Router& router = context_.router();
+  router.call<&CatalogWaiters::enqueue, &CatalogWaiters::take_response>(router.core_of(RaftGroupId(0)),
+                                                                        std::move(forwarded));
+}
+
+void CatalogWaiters::enqueue(ForwardedRequest& forwarded) {
+  forwarded.tag = ++last_tag_;
+  forwarded_.push_back(forwarded);
 }
 
 // Sends or resends the request when due. Returns true once there is a response or no reason to wait for one.
@@ -130,8 +120,7 @@ void CatalogWaiters::take_response(ForwardedRequest& forwarded) {
 
 void CatalogWaiters::on_service(NodeId from, peer::Service service, ByteView payload) {
   if (service.kind == kServiceForwardedRequest) return respond_for(from, service.tag, payload);
-  forwarded_.for_each([&](Call& call) {
-    auto& forwarded = static_cast<ForwardedRequest&>(call);
+  forwarded_.for_each([&](ForwardedRequest& forwarded) {
     if (forwarded.tag == service.tag) forwarded.answer.assign(payload.begin(), payload.end());
   });
 }
@@ -140,7 +129,7 @@ void CatalogWaiters::on_service(NodeId from, peer::Service service, ByteView pay
 
 void CatalogWaiters::respond_for(NodeId from, std::uint64_t tag, ByteView frame) {
   const auto header = wire::parse_request(frame);
-  if (!context_.cluster().current() || !header || !is_lookup_api(header->api->key)) return;
+  if (!context_.cluster().current() || !header || !api_rules(*header).is_lookup) return;
   // Only the forwarding node knows the client's identity. It responds itself once its ACLs are current.
   if (context_.options().authorization == AuthorizationMode::on) return;
   const ByteSpan copy = request_manager_.request_pool().allocate(frame.size());
@@ -153,9 +142,7 @@ void CatalogWaiters::respond_for(NodeId from, std::uint64_t tag, ByteView frame)
   request->assembled = copy;
   request->frame = ByteView(copy).first(frame.size());
   request->frame_bytes = static_cast<std::uint32_t>(frame.size());
-  request->pass_back = [](Broker& broker, Request& answered) {
-    broker.catalog_waiters().pass_back(answered);
-  };
+  request->pass_back = &with_component<&CatalogWaiters::pass_back>;
   request->for_node = from;
   request->for_tag = tag;
   request_manager_.dispatch(*request);

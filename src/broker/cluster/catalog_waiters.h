@@ -23,7 +23,7 @@
 
 namespace esc::broker {
 
-struct ForwardedRequest : Call {
+struct ForwardedRequest : Call, RouterOwned, ListNode<ForwardedRequest> {
   Request* request = nullptr;
   std::vector<std::byte> frame;   // the encoded request, without its size prefix
   std::vector<std::byte> answer;  // the response with its size prefix; empty until it arrives
@@ -37,9 +37,9 @@ class CatalogWaiters {
  public:
   static constexpr Nanos kTimeout = 2 * kSecond;
 
-  CatalogWaiters(CoreContext& context, RequestManager& request_manager)
-      : context_(context), request_manager_(request_manager) {}
-  ~CatalogWaiters();
+  // `resume` runs the handler of a request that has waited.
+  CatalogWaiters(CoreContext& context, RequestManager& request_manager, Handler resume)
+      : context_(context), request_manager_(request_manager), resume_(resume) {}
 
   // Returns true if the request must wait for the catalog or for earlier waiting requests.
   [[nodiscard]] bool holds_up(const Request& request) const;
@@ -53,6 +53,7 @@ class CatalogWaiters {
 
  private:
   void pass_on(Request& request);
+  void enqueue(ForwardedRequest& forwarded);
   void take_response(ForwardedRequest& forwarded);
   // Sends or resends the request when that is due. Returns true when forwarding has ended. It ends when the
   // response arrives, the local catalog becomes current, the deadline passes or the node shuts down.
@@ -64,8 +65,9 @@ class CatalogWaiters {
 
   CoreContext& context_;
   RequestManager& request_manager_;
+  const Handler resume_;
   std::deque<Request*> waiting_;
-  IntrusiveList<Call> forwarded_;
+  IntrusiveList<ForwardedRequest> forwarded_;
   std::uint64_t last_tag_ = 0;
 };
 

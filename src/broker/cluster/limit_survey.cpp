@@ -39,45 +39,43 @@ std::size_t stored_items(const coord::StoredGroup& group) {
 void LimitSurvey::do_work(Nanos now) {
   if (now < next_) return;
   next_ = now + kSecond;
-  CoreContext& context = broker_.context();
   bool disk_full = false;
-  for (replica::RaftGroup* const group : context.local_groups()) {
+  for (replica::RaftGroup* const group : context_.local_groups()) {
     const RaftGroupId id = group->id();
     disk_full = disk_full || group->disk_full();
     // Only the leader enforces the limits of a Raft group.
     if (!group->leading()) continue;
     measure_transactions(group->participant());
-    if (id >= RaftGroupId(context.options().first_groups())) continue;
+    if (id >= RaftGroupId(context_.options().first_groups())) continue;
     if (id == RaftGroupId(0)) measure_catalog();
     measure_consumer_groups(id);
     measure_transactional_ids(id);
   }
   measure_connections();
-  if (context.options().http_usage != nullptr) measure_http();
-  context.limits().publish(now);
+  if (context_.options().http_usage != nullptr) measure_http();
+  context_.limits().publish(now);
   if (disk_full) log_exhausted_inodes();
 }
 
 void LimitSurvey::measure_catalog() {
-  CoreContext& context = broker_.context();
-  const replica::Catalog& catalog = context.cluster().catalog();
-  context.limits().measure(Limit::topics, catalog.topics().size(), context.options().topics_max);
-  context.limits().measure(Limit::partitions, catalog.partition_count(), context.options().partitions_max,
-                           [&] {
-                             return largest_entry("topic", catalog.topics(),
-                                                  [](const auto& topic) { return topic.partitions.size(); });
-                           });
-  context.limits().measure(Limit::users, catalog.users().size(), kUsersMax);
-  context.limits().measure(Limit::acls, catalog.acl_count(), kAclsMax, [&] {
+  const replica::Catalog& catalog = context_.cluster().catalog();
+  context_.limits().measure(Limit::topics, catalog.topics().size(), context_.options().topics_max);
+  context_.limits().measure(Limit::partitions, catalog.partition_count(), context_.options().partitions_max,
+                            [&] {
+                              return largest_entry("topic", catalog.topics(),
+                                                   [](const auto& topic) { return topic.partitions.size(); });
+                            });
+  context_.limits().measure(Limit::users, catalog.users().size(), kUsersMax);
+  context_.limits().measure(Limit::acls, catalog.acl_count(), kAclsMax, [&] {
     return largest_entry("principal", catalog.all_acls(), [](const auto& rules) { return rules.size(); });
   });
-  context.limits().measure(Limit::quotas, catalog.quotas().size(), kQuotasMax);
-  context.limits().measure(Limit::settings, catalog.settings().size(), kSettingsOwnersMax);
+  context_.limits().measure(Limit::quotas, catalog.quotas().size(), kQuotasMax);
+  context_.limits().measure(Limit::settings, catalog.settings().size(), kSettingsOwnersMax);
 }
 
 void LimitSurvey::measure_consumer_groups(RaftGroupId id) {
-  Limits& limits = broker_.context().limits();
-  coord::Coordinator& coordinator = broker_.coordinators().of(id);
+  Limits& limits = context_.limits();
+  coord::Coordinator& coordinator = coordinators_.of(id);
   const auto& groups = coordinator.state().groups();
   const coord::Options& options = coordinator.options();
   std::size_t members = 0;
@@ -96,8 +94,8 @@ void LimitSurvey::measure_consumer_groups(RaftGroupId id) {
 }
 
 void LimitSurvey::measure_transactional_ids(RaftGroupId id) {
-  Limits& limits = broker_.context().limits();
-  txn::Coordinator& coordinator = broker_.transactions().of(id);
+  Limits& limits = context_.limits();
+  txn::Coordinator& coordinator = transactions_.of(id);
   const txn::State& state = coordinator.state();
   // All ids have about the same size. The newest one points to the client that creates them.
   limits.measure(
@@ -111,7 +109,7 @@ void LimitSurvey::measure_transactional_ids(RaftGroupId id) {
 }
 
 void LimitSurvey::measure_transactions(replica::Participant& participant) {
-  Limits& limits = broker_.context().limits();
+  Limits& limits = context_.limits();
   const replica::Participant::Uses uses = participant.take_uses();
   for (std::size_t i = 0; i < uses.size(); ++i) {
     const Limit limit = limit_after(Limit::open_transactions, i);
@@ -126,33 +124,29 @@ void LimitSurvey::measure_transactions(replica::Participant& participant) {
 }
 
 void LimitSurvey::measure_connections() {
-  CoreContext& context = broker_.context();
-  context.limits().measure(Limit::connections, broker_.clients().count(), context.options().connections_max,
-                           [&] {
-                             return largest_entry("host", broker_.clients().count_by_host(),
-                                                  [](std::size_t count) { return count; });
-                           });
+  context_.limits().measure(Limit::connections, clients_.count(), context_.options().connections_max, [&] {
+    return largest_entry("host", clients_.count_by_host(), [](std::size_t count) { return count; });
+  });
 }
 
 void LimitSurvey::measure_http() {
-  CoreContext& context = broker_.context();
-  if (auto taken = context.options().http_usage->take()) http_ = std::move(*taken);
+  if (auto taken = context_.options().http_usage->take()) http_ = std::move(*taken);
   for (std::size_t i = 0; i < http_.size(); ++i) {
     obs::HttpUsage::Use& use = http_[i];
     const Limit limit = limit_after(Limit::http_connections, i);
-    context.limits().measure(limit, use.used, use.maximum, [&] { return use.largest; });
-    if (use.rejections > 0) context.limits().reject(limit, use.rejected, std::exchange(use.rejections, 0));
+    context_.limits().measure(limit, use.used, use.maximum, [&] { return use.largest; });
+    if (use.rejections > 0) context_.limits().reject(limit, use.rejected, std::exchange(use.rejections, 0));
   }
 }
 
 // The kernel reports ENOSPC for both blocks and inodes, so the line `disk_full` cannot name the cause.
 void LimitSurvey::log_exhausted_inodes() {
-  CoreContext& context = broker_.context();
-  const io::DiskSpaces disks = io::report_disk(context.env().disk).space;
+  const io::DiskSpaces disks = io::report_disk(context_.env().disk).space;
   for (const auto& [key, disk] : {std::pair("data_dir", disks.data), std::pair("wal_dir", disks.log)}) {
     if (disk.total_inodes == 0 || disk.free_inodes > 0) continue;
-    context.log().log_limited(inodes_limiter_, obs::LogLevel::warn, "inodes_exhausted",
-                              {{"directory", context.options().of_file(key)}, {"inodes", disk.total_inodes}});
+    context_.log().log_limited(
+        inodes_limiter_, obs::LogLevel::warn, "inodes_exhausted",
+        {{"directory", context_.options().of_file(key)}, {"inodes", disk.total_inodes}});
   }
 }
 

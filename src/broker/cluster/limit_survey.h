@@ -4,14 +4,19 @@
 // Threading: the broker's core.
 #pragma once
 
-#include "esc/broker/broker.h"
+#include "esc/broker/core_context.h"
 #include "esc/obs/http_usage.h"
 
 namespace esc::broker {
 
+class Clients;
+class Coordinators;
+class Transactions;
+
 class LimitSurvey {
  public:
-  explicit LimitSurvey(Broker& broker) : broker_(broker) {}
+  LimitSurvey(CoreContext& context, Clients& clients, Coordinators& coordinators, Transactions& transactions)
+      : context_(context), clients_(clients), coordinators_(coordinators), transactions_(transactions) {}
   void do_work(Nanos now);
 
  private:
@@ -23,7 +28,10 @@ class LimitSurvey {
   void measure_http();
   void log_exhausted_inodes();
 
-  Broker& broker_;
+  CoreContext& context_;
+  Clients& clients_;
+  Coordinators& coordinators_;
+  Transactions& transactions_;
   Nanos next_ = 0;
   obs::HttpUsage::Uses http_;
   obs::LogLimiter inodes_limiter_{.burst = 1, .interval = 600 * kSecond};

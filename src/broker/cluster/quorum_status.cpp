@@ -55,11 +55,7 @@ void QuorumStatus::enqueue(QuorumCall& call) {
 }
 
 std::uint32_t QuorumStatus::do_work(Nanos now) {
-  return poll_waiting_calls(waiting_, [&](Call& call) {
-    const bool finished = advance(static_cast<QuorumCall&>(call), now);
-    if (finished) context_.router().reply(call);
-    return finished;
-  });
+  return reply_to_finished(context_.router(), waiting_, [&](QuorumCall& call) { return advance(call, now); });
 }
 
 // Returns true when the call is finished.
@@ -111,8 +107,7 @@ void QuorumStatus::on_service(NodeId from, peer::Service service, ByteView paylo
   QuorumView view;
   if (!decode(payload, view)) return;
   view.leader = from;
-  waiting_.for_each([&](Call& waiting) {
-    auto& call = static_cast<QuorumCall&>(waiting);
+  waiting_.for_each([&](QuorumCall& call) {
     if (call.tag == service.tag) call.view = view;
   });
 }

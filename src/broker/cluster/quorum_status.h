@@ -28,7 +28,7 @@ struct QuorumView {
   FixedVector<QuorumMember, raft::kPeersMax + 1> members;
 };
 
-struct QuorumCall : Call {
+struct QuorumCall : Call, ListNode<QuorumCall> {
   Request* request = nullptr;
   QuorumView view;
   std::uint64_t tag = 0;
@@ -50,7 +50,7 @@ class QuorumStatus {
   [[nodiscard]] QuorumView look() const;
 
   CoreContext& context_;
-  IntrusiveList<Call> waiting_;
+  IntrusiveList<QuorumCall> waiting_;
   std::uint64_t last_tag_ = 0;
 };
 

@@ -2,17 +2,11 @@
 
 #include <algorithm>
 
+#include "../core/api_rules.h"
 #include "../requests/connection.h"
-#include "esc/broker/lifecycle.h"
 
 namespace esc::broker {
 namespace {
-
-bool knows_a_leader(const ClusterView& cluster) {
-  for (std::uint32_t id = 0; id < cluster.group_count(); ++id)
-    if (cluster.leader(RaftGroupId(id)) != NodeId(0)) return true;
-  return false;
-}
 
 void log_redirect(CoreContext& context, const Request& request, std::string_view reason) {
   context.log().log_limited(context.client_limiter(), obs::LogLevel::info, "client_sent_elsewhere",
@@ -26,16 +20,17 @@ void end_without_response(RequestManager& request_manager, Request& request) {
   request.close_after = true;
   // franz-go treats a graceful close before the first lookup response as missing credentials and drops its
   // records, so lookups get a TCP reset. kafkajs stops fetching from a node only after a graceful close.
-  request.reset_after = is_lookup_api(request.header.api->key);
+  request.reset_after = api_rules(request.header).is_lookup;
   request.answer.release();
   request_manager.complete(request);
 }
 
 }  // namespace
 
-bool serves(const Broker& broker) {
-  const ClusterView& cluster = broker.context().cluster();
-  return cluster.current() && knows_a_leader(cluster);
+bool knows_a_leader(const ClusterView& cluster) {
+  for (std::uint32_t id = 0; id < cluster.group_count(); ++id)
+    if (cluster.leader(RaftGroupId(id)) != NodeId(0)) return true;
+  return false;
 }
 
 void note_search_for_leaders(CoreContext& context, Request& request) {
@@ -60,37 +55,6 @@ bool depends_on_catalog(const CoreContext& context, const Request& request) {
   if (logs_in || (login != nullptr && login->known_by != IdentitySource::node)) return true;
   const ListenerRules rules = context.options().rules_of(request.connection->listener());
   return context.options().authorization == AuthorizationMode::on && !rules.of_administrators;
-}
-
-bool allowed_before_authentication(wire::ApiKey api) {
-  return api == wire::ApiKey::api_versions || api == wire::ApiKey::sasl_handshake ||
-         api == wire::ApiKey::sasl_authenticate;
-}
-
-bool asks_for_topics(wire::ApiKey api) {
-  switch (api) {
-    case wire::ApiKey::metadata:  // the handler decides, because it may list only brokers
-    case wire::ApiKey::init_producer_id:
-    case wire::ApiKey::sasl_handshake:
-    case wire::ApiKey::sasl_authenticate:  // the handler decides when to wait
-    case wire::ApiKey::api_versions:
-    case wire::ApiKey::describe_quorum:
-    case wire::ApiKey::update_features:
-    case wire::ApiKey::describe_cluster:
-    case wire::ApiKey::node_status:
-    case wire::ApiKey::describe_nodes:
-    case wire::ApiKey::describe_refusals:
-    case wire::ApiKey::describe_clients:
-    case wire::ApiKey::alter_nodes:
-    case wire::ApiKey::upgrade:
-    case wire::ApiKey::raise_groups: return false;
-    default: return true;
-  }
-}
-
-bool is_lookup_api(wire::ApiKey api) {
-  return api == wire::ApiKey::metadata || api == wire::ApiKey::find_coordinator ||
-         api == wire::ApiKey::describe_topic_partitions;
 }
 
 void redirect_client(CoreContext& context, RequestManager& request_manager, Request& request) {

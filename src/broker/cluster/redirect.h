@@ -29,6 +29,8 @@ namespace esc::broker {
 // longer than a normal election takes, because switching brokers during an election would not help.
 inline constexpr Nanos kLeaderTimeout = kSecond;
 
+// Returns true if this node knows the leader of at least one Raft group.
+[[nodiscard]] bool knows_a_leader(const ClusterView& cluster);
 // Tracks how long the client has found no leader (case 1). Call it before responding to a leader lookup.
 void note_search_for_leaders(CoreContext& context, Request& request);
 
@@ -38,12 +40,6 @@ void note_search_for_leaders(CoreContext& context, Request& request);
 [[nodiscard]] inline bool can_authorize_client(const CoreContext& context, const Request& request) {
   return context.knows_authorization() || !depends_on_catalog(context, request);
 }
-// Returns true for the APIs that clients use before they are authenticated.
-[[nodiscard]] bool allowed_before_authentication(wire::ApiKey api);
-// Returns true if the API needs a current catalog.
-[[nodiscard]] bool asks_for_topics(wire::ApiKey api);
-// Returns true for read-only lookups to which every node gives the same response.
-[[nodiscard]] bool is_lookup_api(wire::ApiKey api);
 // Closes the connection without responding.
 void redirect_client(CoreContext& context, RequestManager& request_manager, Request& request);
 // Rechecks the client after a request has waited. If its authentication was revoked or can_authorize_client()

@@ -72,8 +72,8 @@ void ReplicaWatch::look(replica::RaftGroup& group, Watched& watched, Nanos now) 
     watched.report_again = now + kReportAgain;
   if (!changed) return;
   watched.told = seen_;
-  notify_every_core(context_.router(), [id = group.id(), nodes = seen_](Broker& target) {
-    target.context().cluster().set_in_sync(id, nodes);
+  notify_every_core(context_.router(), [id = group.id(), nodes = seen_](CoreContext& target) {
+    target.cluster().set_in_sync(id, nodes);
   });
 }
 

@@ -49,9 +49,10 @@ const TopicCount& ClusterView::count_topics() {
 
 // A map's nodes do not move, so pointers into the catalog stay valid.
 void ClusterView::view_topic(const replica::Topic& topic) {
-  TopicView view{&topic, resolve(defaults_, topic.overrides)};
+  TopicView view{&topic, resolve(defaults_, topic.overrides), flight::hash_topic(topic.name)};
   if (topic.name == wire::kCanaryTopic) keep_small(view.settings);
-  views_.insert_or_assign(topic.name, std::move(view));
+  const auto stored = views_.insert_or_assign(topic.name, std::move(view)).first;
+  names_[stored->second.hash] = stored->first;
 }
 
 bool ClusterView::takes_access_settings() {

@@ -1,10 +1,10 @@
 // Runs a function on every core of this node and collects the results. It is not meant for hot paths.
 //
-//   ask_every_core(router, [](Broker& target) { return ...; }, [](auto& results) { ... });
+//   ask_every_core(router, [](CoreContext& target) { return ...; }, [](auto& results) { ... });
 //
 // Threading: `ask` runs on all cores concurrently, so it must not modify its captures. `then` runs on the
 // calling core after the last result arrives. With only one core, that happens before ask_every_core()
-// returns. Memory: the calls are allocated on the heap and freed after `then`, or after the broker if the
+// returns. Memory: the calls are allocated on the heap and freed after `then`, or by the Router if the
 // node stops first.
 #pragma once
 
@@ -18,58 +18,59 @@
 
 namespace esc::broker {
 
-template <class Ask, class Then>
-class EveryCore final : public DetachedCalls {
- public:
-  using Returned = std::invoke_result_t<const Ask&, Broker&>;
-  using CoreResult = std::conditional_t<std::is_void_v<Returned>, std::monostate, Returned>;
-  struct CorePart : Call {
-    EveryCore* all = nullptr;
-    CoreResult answer{};
+// Sends a call of type C to every core, where the callback `run` must reply to it. The member C::shared
+// points to `shared`. After the last reply, `then(shared, calls)` runs on this core.
+template <class C, auto run, class Shared, class Then>
+void call_every_core(Router& router, Shared shared, Then then) {
+  struct Calls final : RouterOwned {
+    Calls(Shared&& input, Then&& next, std::uint32_t cores)
+        : data(std::move(input)), finish(std::move(next)), calls(cores) {}
+
+    Shared data;
+    Then finish;
+    std::vector<C> calls;
+    Gather gather;
   };
-
-  EveryCore(Ask ask, Then then, std::uint32_t cores)
-      : ask_(std::move(ask)), then_(std::move(then)), parts_(cores) {}
-
-  static void start(Router& router, Ask ask, Then then) {
-    EveryCore& all = *std::make_unique<EveryCore>(std::move(ask), std::move(then), router.cores()).release();
-    router.keep(all);
-    all.gather_.begin(&all, [](void* context) {
-      const std::unique_ptr<EveryCore> owned(static_cast<EveryCore*>(context));
-      owned->unlink();
-      owned->then_(owned->parts_);
-    });
-    for (CorePart& part : all.parts_) part.all = &all;
-    all.gather_.send_parts(router, all.parts_, &run);
-  }
-
- private:
-  static void run(Call& base, Broker& target) {
-    auto& part = static_cast<CorePart&>(base);
-    const Ask& ask = part.all->ask_;
-    if constexpr (std::is_void_v<Returned>) {
-      ask(target);
-    } else {
-      part.answer = ask(target);
-    }
-    target.context().router().reply(base);
-  }
-
-  const Ask ask_;
-  Then then_;
-  std::vector<CorePart> parts_;
-  Gather gather_;
-};
-
-// Runs `ask` on every core. `then` receives one CorePart per core, with the result in `answer`.
-template <class Ask, class Then>
-void ask_every_core(Router& router, Ask ask, Then then) {
-  EveryCore<Ask, Then>::start(router, std::move(ask), std::move(then));
+  Calls& all = router.keep(std::make_unique<Calls>(std::move(shared), std::move(then), router.cores()));
+  for (C& call : all.calls) call.shared = &all.data;
+  Gather& gather = all.gather;
+  gather.begin(&all, [](void* context) {
+    const auto owned = Router::reclaim(*static_cast<Calls*>(context));
+    owned->finish(owned->data, owned->calls);
+  });
+  gather.send_parts<run>(router, all.calls, [](const C&) { return true; });
 }
 
-template <class Notify>
+template <class Component, class Ask>
+struct AskCall : Call {
+  using Returned = std::invoke_result_t<const Ask&, Component&>;
+
+  static void ask(Broker& target, AskCall& call) {
+    if constexpr (std::is_void_v<Returned>) {
+      (*call.shared)(component_of<Component>(target));
+    } else {
+      call.answer = (*call.shared)(component_of<Component>(target));
+    }
+    component_of<CoreContext>(target).router().reply(call);
+  }
+
+  const Ask* shared = nullptr;
+  std::conditional_t<std::is_void_v<Returned>, std::monostate, Returned> answer{};
+};
+
+// Runs `ask` with the Component of every core. `then` receives one AskCall per core, with the result in
+// `answer`.
+template <class Component = CoreContext, class Ask, class Then>
+void ask_every_core(Router& router, Ask ask, Then then) {
+  using C = AskCall<Component, Ask>;
+  call_every_core<C, &C::ask>(
+      router, std::move(ask),
+      [next = std::move(then)](const Ask&, std::vector<C>& cores) mutable { next(cores); });
+}
+
+template <class Component = CoreContext, class Notify>
 void notify_every_core(Router& router, Notify notify) {
-  ask_every_core(router, std::move(notify), [](auto&) {});
+  ask_every_core<Component>(router, std::move(notify), [](auto&) {});
 }
 
 }  // namespace esc::broker

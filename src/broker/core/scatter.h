@@ -18,7 +18,7 @@
 #include <span>
 
 #include "access.h"
-#include "esc/broker/broker.h"
+#include "esc/broker/core_context.h"
 #include "esc/wire/error_code.h"
 #include "request_fields.h"
 
@@ -35,32 +35,23 @@ class Gather {
     then_ = then;
     left_ = 1;
   }
-  void send(Router& router, Call& call, CoreId core, void (*run)(Call&, Broker&)) {
-    send(router, call, core, run, [](Call& base, Broker&) { base.gather->arrived(); });
-  }
-  // Sends a call with a custom `done` callback. The last action of that callback must be to call arrived().
-  void send(Router& router, Call& call, CoreId core, void (*run)(Call&, Broker&),
-            void (*done)(Call&, Broker&)) {
+  static void count_reply(Call& call) { call.gather->arrived(); }
+  // Sends a call as in Router::call(). The last action of a custom `done` callback must be to call arrived().
+  template <auto run, auto done = &Gather::count_reply, class C>
+  void send(Router& router, CoreId core, C& call) {
     ++left_;
     call.gather = this;
-    call.target = core;
-    call.run = run;
-    call.done = done;
-    router.send(call);
+    router.call<run, done>(core, call);
   }
   // Signals that the caller has sent all calls.
   void sent() { arrived(); }
   // Sends parts[i] to core i if `wanted` selects it, and then calls sent().
-  template <class Parts, class Wanted>
-  void send_parts(Router& router, Parts& parts, void (*run)(Call&, Broker&), Wanted wanted) {
+  template <auto run, class Parts, class Wanted>
+  void send_parts(Router& router, Parts& parts, Wanted wanted) {
     for (std::uint32_t core = 0; core < parts.size(); ++core) {
-      if (std::invoke(wanted, parts[core])) send(router, parts[core], CoreId(core), run);
+      if (std::invoke(wanted, parts[core])) send<run>(router, CoreId(core), parts[core]);
     }
     sent();
-  }
-  template <class Parts>
-  void send_parts(Router& router, Parts& parts, void (*run)(Call&, Broker&)) {
-    send_parts(router, parts, run, [](const auto&) { return true; });
   }
   // Prevents the callback `then` from running while the caller sends more calls. The caller must balance each
   // hold() with one call of arrived().
@@ -79,17 +70,24 @@ class Gather {
   std::uint32_t left_ = 0;
 };
 
-template <class T>
+// Adapts a step of a handler to a Gather::Then whose context is the request.
+template <Handler step>
+void resume_handler(void* context) {
+  auto& request = *static_cast<Request*>(context);
+  step(*request.broker, request);
+}
+
+template <class T, class Owner = CoreContext>
 struct Part : Call {
   using Item = T;
 
-  Broker* owner = nullptr;  // the broker of the target core
+  Owner* owner = nullptr;  // the component that runs the part on the target core
   Item* first = nullptr;
   std::uint32_t waiting = 0;  // the number of unfinished visits (see visit_items)
 
   [[nodiscard]] bool has_items() const { return first != nullptr; }
   void visited() {
-    if (--waiting == 0) owner->context().router().reply(*this);
+    if (--waiting == 0) owner->router().reply(*this);
   }
 };
 
@@ -111,38 +109,32 @@ std::uint32_t split(const Router& router, std::span<typename P::Item> items, std
 template <class P>
 struct Scatter {
   using Item = typename P::Item;
-  using Finish = void (*)(Broker&, Request&);
 
   std::span<Item> items;  // in request order
   std::span<P> parts;     // indexed by core; empty parts are not sent
   Gather gather;
-  Finish finish = nullptr;
 
   // Allocates `count` items and the parts. Returns false if there is no memory.
-  [[nodiscard]] bool prepare(const Broker& broker, RequestMemory& memory, std::size_t count) {
+  [[nodiscard]] bool prepare(const Router& router, RequestMemory& memory, std::size_t count) {
     items = memory.allocate<Item>(count);
-    parts = memory.allocate<P>(broker.context().router().cores());
+    parts = memory.allocate<P>(router.cores());
     return items.data() != nullptr && parts.data() != nullptr;
   }
   // Calls the function `run` on each core that has items. After all those cores have replied, calls the
-  // function `then` on this core. request.state must point to this object.
-  void send(Broker& broker, Request& request, void (*run)(Call&, Broker&), Finish then) {
-    split(broker.context().router(), items, parts);
-    finish = then;
-    gather.begin(&request, [](void* context) {
-      auto& gathered = *static_cast<Request*>(context);
-      static_cast<Scatter*>(gathered.state)->finish(*gathered.broker, gathered);
-    });
-    gather.send_parts(broker.context().router(), parts, run, &P::has_items);
+  // function `then` on this core.
+  template <auto run, Handler then>
+  void send(Router& router, Request& request) {
+    split(router, items, parts);
+    gather.begin(&request, &resume_handler<then>);
+    gather.send_parts<run>(router, parts, &P::has_items);
   }
 };
 
-// Allocates a handler's State and stores it in request.state. Scatter must be the first base class of State.
-// Returns null if there is no memory.
+// Allocates a handler's State and stores it in request.state. Returns null if there is no memory.
 template <class State>
-[[nodiscard]] State* make_scatter(Broker& broker, Request& request, std::size_t count) {
+[[nodiscard]] State* make_scatter(CoreContext& context, Request& request, std::size_t count) {
   const auto states = request.memory.allocate<State>(1);
-  if (states.data() == nullptr || !states[0].prepare(broker, request.memory, count)) return nullptr;
+  if (states.data() == nullptr || !states[0].prepare(context.router(), request.memory, count)) return nullptr;
   request.state = &states[0];
   return &states[0];
 }
@@ -155,20 +147,20 @@ template <class State>
 // topic. If `needed` is set, the client must have that permission on a topic, or its items get an
 // authorization error.
 template <class State, class Topics, class Take>
-[[nodiscard]] State* scatter_partitions(Broker& broker, Request& request, const Topics& asked,
+[[nodiscard]] State* scatter_partitions(CoreContext& context, Request& request, const Topics& asked,
                                         std::optional<auth::Operation> needed, Take take) {
   using Response = decltype(State::response);
   const std::size_t count = count_partitions(asked);
-  State* const state = make_scatter<State>(broker, request, count);
+  State* const state = make_scatter<State>(context, request, count);
   const auto topics = request.memory.allocate<typename Response::Topic>(asked.size());
   const auto answers = request.memory.allocate<typename Response::Partition>(count);
   if (state == nullptr || topics.data() == nullptr || answers.data() == nullptr) return nullptr;
-  const Access access(broker.context(), request);
+  const Access access(context, request);
   std::size_t at = 0;
   for (std::size_t t = 0; t < asked.size(); ++t) {
     const std::string_view name = name_of(asked[t]);
     const wire::ErrorCode rejection = needed ? access.check_topic(*needed, name) : wire::ErrorCode::none;
-    const TopicView* const view = broker.context().cluster().find(name);
+    const TopicView* const view = context.cluster().find(name);
     topics[t] = {name, answers.subspan(at, asked[t].partitions.size())};
     for (const auto& partition : asked[t].partitions) {
       auto& item = state->items[at];
@@ -187,8 +179,7 @@ template <class State, class Topics, class Take>
 // part's `run` callback. If `visit` starts asynchronous work, it must increment part.waiting and call
 // part.visited() when that work finishes.
 template <class P, void (*visit)(P&, typename P::Item&)>
-void visit_items(Call& base, Broker& owner) {
-  auto& part = static_cast<P&>(base);
+void visit_items(CoreContext& owner, P& part) {
   part.owner = &owner;
   part.waiting = 1;
   for (typename P::Item* item = part.first; item != nullptr; item = item->next) visit(part, *item);

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "esc/base/intrusive_list.h"
+#include "esc/broker/call.h"
 
 namespace esc::broker {
 
@@ -23,6 +24,16 @@ std::uint32_t poll_waiting_calls(IntrusiveList<T>& waiting, F&& finished) {
   }
   while (!still.empty()) waiting.push_back(still.pop_front());
   return count;
+}
+
+// Replies to each waiting call for which `finished` returns true.
+template <class T, class F>
+std::uint32_t reply_to_finished(Router& router, IntrusiveList<T>& waiting, F&& finished) {
+  return poll_waiting_calls(waiting, [&](T& call) {
+    if (!finished(call)) return false;
+    router.reply(call);
+    return true;
+  });
 }
 
 }  // namespace esc::broker

@@ -16,10 +16,10 @@ constexpr std::size_t kSearchScratchBytes = 256 * kKiB;
 
 // --- reading --------------------------------------------------------------------------------------------
 
-void read_on(Broker& broker, FetchCall& call);
-void end_read(Broker& broker, FetchCall& call);
-void read_from(Broker& broker, FetchCall& call, FetchItem* first);
-bool begin_searches(Broker& broker, FetchCall& call);
+void read_on(FetchCall& call);
+void end_read(FetchCall& call);
+void read_from(FetchCall& call, FetchItem* first);
+bool begin_searches(FetchCall& call);
 
 // Lists the aborted transactions that overlap the records read. Drops the records if that is not possible.
 void list_aborted(CoreContext& context, FetchCall& call, FetchItem& item) {
@@ -39,26 +39,25 @@ void list_aborted(CoreContext& context, FetchCall& call, FetchItem& item) {
 void on_item_read(replica::PartitionRead& op, Errc code) {
   auto& read = *static_cast<FetchRead*>(op.context);
   FetchCall& call = *read.call;
-  Broker& broker = *call.owner;
   FetchItem& item = *read.item;
   read.item = nullptr;
-  if (code != Errc::ok) item.code = failed_read(broker.context(), item.group, item.partition, code);
+  if (code != Errc::ok) item.code = failed_read(call.owner->context(), item.group, item.partition, code);
   item.records = op.bytes;
   item.first_batch_bytes = op.first_batch_bytes;
   --call.reading;
-  if (!call.starting) read_on(broker, call);
+  if (!call.starting) read_on(call);
 }
 
 // Starts reading the item at the cursor into its part of the buffer. Returns false if all read slots are
 // busy.
-bool start_read(Broker& broker, FetchCall& call) {
+bool start_read(FetchCall& call) {
   FetchItem& item = *call.cursor;
   if (item.idle) return true;
   item.records = {};
   item.aborted = {};
   item.first_batch_bytes = 0;
-  if (inspect_item(broker.context(), call, item, 1) == 0) return true;
-  const replica::PartitionReader reader = reader_of(broker.context(), item);
+  if (inspect_item(call.owner->context(), call, item, 1) == 0) return true;
+  const replica::PartitionReader reader = reader_of(call.owner->context(), item);
   const ByteSpan left = call.buffer.subspan(call.taken);
   const Offset from = std::max(item.offset, item.skip_to);
   if (left.size() < kReadBytesMin && call.taken > 0 && !reader.in_memory(from)) {
@@ -79,51 +78,51 @@ bool start_read(Broker& broker, FetchCall& call) {
   const bool copied = reader.read(op);
   if (copied) on_item_read(op, Errc::ok);
   const bool overlaps =
-      !copied && broker.context().options().injected_bug == InjectedBug::fetch_parts_overlap;
+      !copied && call.owner->context().options().injected_bug == InjectedBug::fetch_parts_overlap;
   call.taken += static_cast<std::uint32_t>(overlaps ? op.buffer.size() / 2 : op.buffer.size());
   return true;
 }
 
 // Reads several partitions concurrently. A read that queues behind producers' writes is slow, so with
 // sequential reads a lagging consumer would never catch up.
-void read_on(Broker& broker, FetchCall& call) {
+void read_on(FetchCall& call) {
   call.starting = true;
-  while (call.cursor != nullptr && start_read(broker, call)) call.cursor = call.cursor->next;
+  while (call.cursor != nullptr && start_read(call)) call.cursor = call.cursor->next;
   call.starting = false;
-  if (call.reading == 0) end_read(broker, call);
+  if (call.reading == 0) end_read(call);
 }
 
-void end_read(Broker& broker, FetchCall& call) {
+void end_read(FetchCall& call) {
   // As in Kafka, the first batch of the first partition with data is returned even if it exceeds the limits.
   FetchItem* first = call.first;
   while (first != nullptr && first->records.empty() && first->first_batch_bytes == 0) first = first->next;
   if (first != nullptr && first->records.empty()) {
     if (first->first_batch_bytes <= call.buffer.size()) {
       first->bytes_max = std::max(first->bytes_max, first->first_batch_bytes);
-      return read_from(broker, call, first);
+      return read_from(call, first);
     }
     call.bytes_needed = first->first_batch_bytes;
-  } else if (begin_searches(broker, call)) {
+  } else if (begin_searches(call)) {
     return;
   }
   // This runs even if the buffer was too small, because the response is sent as is if another core has
   // records.
   for (; first != nullptr; first = first->next) {
-    if (call.reader == replica::Readers::of_committed) list_aborted(broker.context(), call, *first);
+    if (call.reader == replica::Readers::of_committed) list_aborted(call.owner->context(), call, *first);
     if (call.bytes_needed == 0) call.bytes_read += first->records.size();
   }
-  broker.context().router().reply(call);
+  call.owner->context().router().reply(call);
 }
 
-void read_from(Broker& broker, FetchCall& call, FetchItem* first) {
+void read_from(FetchCall& call, FetchItem* first) {
   call.cursor = first;
   call.taken = 0;
-  read_on(broker, call);
+  read_on(call);
 }
 
 // --- searching for the next record ----------------------------------------------------------------------
 
-void search_on(Broker& broker, FetchCall& call);
+void search_on(FetchCall& call);
 
 // Returns true if the batch has a record at or after `from`. Compaction extends a batch over removed offsets,
 // so the header alone is not enough. An undecodable batch returns true and is left to the client.
@@ -166,10 +165,10 @@ BatchScan scan_batches(const replica::PartitionReader& reader, const FetchCall& 
 }
 
 // Moves the cursor to the next item that needs a search, beginning with `item`.
-void choose_search(Broker& broker, FetchCall& call, FetchItem* item) {
+void choose_search(FetchCall& call, FetchItem* item) {
   for (; item != nullptr; item = item->next) {
     if (item->records.empty() || item->skip_to >= Offset(0)) continue;
-    const replica::PartitionReader reader = reader_of(broker.context(), *item);
+    const replica::PartitionReader reader = reader_of(call.owner->context(), *item);
     if (!reader.exists()) continue;
     const BatchScan scan = scan_batches(reader, call, *item, item->records);
     if (scan.found || scan.next >= item->until) continue;
@@ -180,19 +179,19 @@ void choose_search(Broker& broker, FetchCall& call, FetchItem* item) {
   call.cursor = item;
 }
 
-void free_scratch(Broker& broker, FetchCall& call) {
-  if (!call.scratch.empty()) broker.request_manager().response_pool().free(std::exchange(call.scratch, {}));
+void free_scratch(FetchCall& call) {
+  if (!call.scratch.empty()) call.owner->response_pool().free(std::exchange(call.scratch, {}));
 }
 
 // Evaluates one read of the search. `needed` is the size of a first batch that did not fit. Returns false
 // when the search for this item is finished.
-bool take_searched(Broker& broker, FetchCall& call, ByteView bytes, std::uint32_t needed) {
+bool take_searched(FetchCall& call, ByteView bytes, std::uint32_t needed) {
   FetchItem& item = *call.cursor;
-  const replica::PartitionReader reader = reader_of(broker.context(), item);
+  const replica::PartitionReader reader = reader_of(call.owner->context(), item);
   if (!reader.exists()) return false;
   if (bytes.empty() && needed > call.scratch.size()) {
-    free_scratch(broker, call);
-    call.scratch = broker.request_manager().response_pool().allocate_batch(needed);
+    free_scratch(call);
+    call.scratch = call.owner->response_pool().allocate_batch(needed);
     item.skip_to = call.search_from;
     return !call.scratch.empty();
   }
@@ -209,18 +208,17 @@ bool take_searched(Broker& broker, FetchCall& call, ByteView bytes, std::uint32_
 
 void on_search_read(replica::PartitionRead& op, Errc code) {
   auto& call = *static_cast<FetchCall*>(op.context);
-  Broker& broker = *call.owner;
   if (code != Errc::ok) call.cursor->skip_to = call.search_from;  // the repeated read reports the error
-  if (code != Errc::ok || !take_searched(broker, call, op.bytes, op.first_batch_bytes))
-    choose_search(broker, call, call.cursor->next);
-  search_on(broker, call);
+  if (code != Errc::ok || !take_searched(call, op.bytes, op.first_batch_bytes))
+    choose_search(call, call.cursor->next);
+  search_on(call);
 }
 
 // Searches for one item after the other, then reads all items again.
-void search_on(Broker& broker, FetchCall& call) {
+void search_on(FetchCall& call) {
   while (call.cursor != nullptr && !call.scratch.empty() && call.bytes_searched < kFetchSearchBytesMax) {
     FetchItem& item = *call.cursor;
-    const replica::PartitionReader reader = reader_of(broker.context(), item);
+    const replica::PartitionReader reader = reader_of(call.owner->context(), item);
     replica::PartitionRead& op = call.reads.front().op;
     op.offset = call.search_from;
     op.until = item.until;
@@ -228,21 +226,21 @@ void search_on(Broker& broker, FetchCall& call) {
     op.context = &call;
     op.done = &on_search_read;
     if (reader.exists() && !reader.read(op)) return;
-    if (!reader.exists() || !take_searched(broker, call, op.bytes, op.first_batch_bytes))
-      choose_search(broker, call, item.next);
+    if (!reader.exists() || !take_searched(call, op.bytes, op.first_batch_bytes))
+      choose_search(call, item.next);
   }
-  free_scratch(broker, call);
-  read_from(broker, call, call.first);
+  free_scratch(call);
+  read_from(call, call.first);
 }
 
 // Returns false if no search is needed or possible. The client then skips the batches itself.
-bool begin_searches(Broker& broker, FetchCall& call) {
+bool begin_searches(FetchCall& call) {
   if (call.bytes_searched >= kFetchSearchBytesMax) return false;
-  choose_search(broker, call, call.first);
+  choose_search(call, call.first);
   if (call.cursor == nullptr) return false;
-  call.scratch = broker.request_manager().response_pool().allocate(kSearchScratchBytes);
+  call.scratch = call.owner->response_pool().allocate(kSearchScratchBytes);
   if (call.scratch.empty()) return false;
-  search_on(broker, call);
+  search_on(call);
   return true;
 }
 
@@ -270,11 +268,10 @@ std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchIte
   return reader.estimate_bytes(item.offset, item.until, limit);
 }
 
-void read_records(Call& base, Broker& broker) {
-  auto& call = static_cast<FetchCall&>(base);
-  call.owner = &broker;
+void Fetches::read_records(FetchCall& call) {
+  call.owner = this;
   call.bytes_read = call.bytes_needed = 0;
-  read_from(broker, call, call.first);
+  read_from(call, call.first);
 }
 
 }  // namespace esc::broker

@@ -54,6 +54,7 @@ struct FetchItem : FetchPosition {
 
 struct CoreWatch;
 struct FetchCall;
+class Fetches;
 
 // A read of one partition.
 struct FetchRead {
@@ -68,7 +69,7 @@ inline constexpr std::size_t kFetchReadsMax = 8;  // concurrent file reads per c
 // so the client's next Fetch starts after them.
 inline constexpr std::uint64_t kFetchSearchBytesMax = 64 * kMiB;
 
-struct FetchCall : Part<FetchItem> {
+struct FetchCall : Part<FetchItem, Fetches>, ListNode<FetchCall> {
   Request* request = nullptr;
   std::span<replica::FetchWaiter> waiters;  // one per item of this call; empty with a session
   CoreWatch* watch = nullptr;               // the session's waiters, or null without a session
@@ -77,6 +78,7 @@ struct FetchCall : Part<FetchItem> {
   // State of the wait for records.
   std::uint64_t bytes_ready = 0;
   bool any_error = false;
+  bool has_waited = false;
   std::uint32_t changed = kNoSlot;  // the head of the list of the session's changed partitions
   // True while the call waits on its partitions. Only the owner uses this field.
   bool parked = false;
@@ -110,26 +112,32 @@ struct EndWaitCall : Call {
   FetchCall* fetch = nullptr;
 };
 
-// Collects the calls that stop waiting because a Raft group has committed new records. It is not safe to
-// unlink a call's `waiters` from their partitions while the commit is being processed. This class therefore
-// unlinks them and replies in the next event loop iteration.
-class EndedWaits {
+// Runs the calls of Fetch requests on the owner's core.
+class Fetches {
  public:
-  void add(FetchCall& call) { calls_.push_back(call); }
-  std::uint32_t do_work(Router& router);
+  Fetches(CoreContext& context, BufferPool& response_pool)
+      : context_(context), response_pool_(response_pool) {}
+
+  // Waits until enough data is committed. This is the first step of a FetchCall.
+  void wait_for_records(FetchCall& call);
+  // Reads the records into the call's buffer. This is the second step.
+  void read_records(FetchCall& call);
+  void stop_waiting(EndWaitCall& end);
+  // Unregisters the waiters of a session and ends the wait of its FetchCall.
+  void stop_watching(CoreWatch& watch);
+  // Ends the call's wait in the next do_work(). It is not safe to unlink the call's `waiters` from their
+  // partitions while a Raft group processes a commit.
+  void end_wait_soon(FetchCall& call);
+  std::uint32_t do_work();
+
+  [[nodiscard]] CoreContext& context() { return context_; }
+  [[nodiscard]] BufferPool& response_pool() { return response_pool_; }
 
  private:
-  IntrusiveList<Call> calls_;
+  CoreContext& context_;
+  BufferPool& response_pool_;
+  IntrusiveList<FetchCall> ended_;
 };
-
-// Waits until enough data is committed. This is the first step of a FetchCall and runs on the owner's core.
-void wait_for_records(Call& call, Broker& broker);
-// Reads the records into the call's buffer. This is the second step and also runs on the owner's core.
-void read_records(Call& call, Broker& broker);
-// Runs an EndWaitCall on the owner's core.
-void stop_waiting(Call& call, Broker& broker);
-// Runs a CoreWatch on the owner's core. Unregisters its waiters and ends the wait of its FetchCall.
-void stop_watching(Call& call, Broker& broker);
 
 [[nodiscard]] inline replica::PartitionReader reader_of(CoreContext& context, const FetchItem& item) {
   return context.group(item.group)->reader(item.partition);

@@ -223,12 +223,10 @@ FetchSessions::FetchSessions(CoreContext& context, obs::Scope& metrics)
 
 // All cores have stopped at this point, so no partition uses a waiter.
 FetchSessions::~FetchSessions() {
-  const auto destroy = []<class T>(T& element) {
-    static_cast<ListNode<T>&>(element).unlink();
-    const std::unique_ptr<T> owned(&element);
-  };
-  by_use_.for_each(destroy);
-  closing_.for_each(destroy);
+  by_use_.for_each([](FetchSession& session) {
+    session.unlink();
+    const std::unique_ptr<FetchSession> owned(&session);
+  });
 }
 
 void FetchSessions::count(std::int64_t more) {
@@ -313,15 +311,13 @@ bool FetchSessions::revalidate(FetchSession& session, replica::Readers reader) {
 // Frees the watch once every core has unregistered its waiters. Calls to a core arrive in order, so no
 // FetchCall uses the watch after that.
 void FetchSessions::close_watch(FetchSession& session) {
-  SessionWatch* const watch = session.take_watch().release();
-  if (watch == nullptr) return;
-  closing_.push_back(*watch);
+  std::unique_ptr<SessionWatch> taken = session.take_watch();
+  if (taken == nullptr) return;
+  SessionWatch& watch = context_.router().keep(std::move(taken));
   if (context_.shutting_down()) return;  // other cores may have stopped
-  watch->closing.begin(watch, [](void* closed) {
-    const std::unique_ptr<SessionWatch> owned(static_cast<SessionWatch*>(closed));
-    owned->unlink();
-  });
-  watch->closing.send_parts(context_.router(), watch->cores, &stop_watching, &CoreWatch::used);
+  watch.closing.begin(&watch,
+                      [](void* closed) { Router::reclaim(*static_cast<SessionWatch*>(closed)).reset(); });
+  watch.closing.send_parts<&Fetches::stop_watching>(context_.router(), watch.cores, &CoreWatch::used);
 }
 
 void FetchSessions::attach(std::unique_ptr<FetchSession> session, Connection& connection) {

@@ -199,8 +199,7 @@ class FetchSessions {
   void count(std::int64_t more);
 
   CoreContext& context_;
-  IntrusiveList<FetchSession> by_use_;   // least recently used first
-  IntrusiveList<SessionWatch> closing_;  // watches that other cores may still use
+  IntrusiveList<FetchSession> by_use_;  // least recently used first
   std::size_t bytes_ = 0;
   std::int64_t open_ = 0;
   obs::Gauge& sessions_;

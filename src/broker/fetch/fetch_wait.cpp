@@ -17,14 +17,10 @@ void count_ready(CoreContext& context, FetchCall& call, FetchItem& item) {
   call.any_error = call.any_error || item.code != wire::ErrorCode::none;
 }
 
-void end_wait_soon(FetchCall& call) {
-  if (std::exchange(call.parked, false)) call.owner->ended_waits().add(call);
-}
-
 // Counting continues until the reply, so that the buffer has room for all batches of a commit.
 void count_notified(FetchCall& call, std::uint64_t bytes, Errc code) {
   call.bytes_ready += bytes;
-  if (code != Errc::ok || call.bytes_ready >= call.bytes_wanted) end_wait_soon(call);
+  if (code != Errc::ok || call.bytes_ready >= call.bytes_wanted) call.owner->end_wait_soon(call);
 }
 
 // --- without a session ---
@@ -122,36 +118,37 @@ void reply_to_wait(Router& router, FetchCall& call) {
 
 }  // namespace
 
-std::uint32_t EndedWaits::do_work(Router& router) {
+void Fetches::end_wait_soon(FetchCall& call) {
+  if (std::exchange(call.parked, false)) ended_.push_back(call);
+}
+
+std::uint32_t Fetches::do_work() {
   std::uint32_t work = 0;
-  for (; !calls_.empty(); ++work) reply_to_wait(router, static_cast<FetchCall&>(calls_.pop_front()));
+  for (; !ended_.empty(); ++work) reply_to_wait(context_.router(), ended_.pop_front());
   return work;
 }
 
-void wait_for_records(Call& base, Broker& broker) {
-  auto& call = static_cast<FetchCall&>(base);
-  CoreContext& context = broker.context();
-  call.owner = &broker;
+void Fetches::wait_for_records(FetchCall& call) {
+  call.owner = this;
   call.bytes_ready = 0;
   call.any_error = false;
-  for (FetchItem* item = call.first; item != nullptr; item = item->next) count_ready(context, call, *item);
-  if (call.watch != nullptr) begin_watching(context, call);
+  for (FetchItem* item = call.first; item != nullptr; item = item->next) count_ready(context_, call, *item);
+  if (call.watch != nullptr) begin_watching(context_, call);
   if (call.any_error || call.hurried || call.bytes_ready >= call.bytes_wanted)
-    return reply_to_wait(context.router(), call);
-  call.parked = true;
-  if (call.watch == nullptr) register_waiters(context, call);
+    return reply_to_wait(context_.router(), call);
+  call.parked = call.has_waited = true;
+  if (call.watch == nullptr) register_waiters(context_, call);
 }
 
-void stop_waiting(Call& base, Broker& broker) {
-  FetchCall& call = *static_cast<EndWaitCall&>(base).fetch;
+void Fetches::stop_waiting(EndWaitCall& end) {
+  FetchCall& call = *end.fetch;
   // The call may have been replied to already; then there is nothing parked here.
   call.hurried = true;
-  if (call.parked) reply_to_wait(broker.context().router(), call);
-  broker.context().router().reply(base);
+  if (call.parked) reply_to_wait(context_.router(), call);
+  context_.router().reply(end);
 }
 
-void stop_watching(Call& base, Broker& broker) {
-  auto& watch = static_cast<CoreWatch&>(base);
+void Fetches::stop_watching(CoreWatch& watch) {
   for (SessionWaiter& waiter : watch.waiters) {
     if (waiter.context == &watch && waiter.linked()) waiter.unlink();
   }
@@ -159,7 +156,7 @@ void stop_watching(Call& base, Broker& broker) {
     watch.waiting->watch = nullptr;
     end_wait_soon(*watch.waiting);
   }
-  broker.context().router().reply(base);
+  context_.router().reply(watch);
 }
 
 }  // namespace esc::broker

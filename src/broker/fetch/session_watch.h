@@ -28,7 +28,7 @@ struct CoreWatch : Call {
   std::uint32_t changed = kNoSlot;   // the head of the list of notified waiters
 };
 
-struct SessionWatch : ListNode<SessionWatch> {
+struct SessionWatch : RouterOwned {
   SessionWatch(std::size_t slots, std::uint32_t core_count) : waiters(slots), cores(core_count) {
     for (CoreWatch& core : cores) core.waiters = waiters;
   }

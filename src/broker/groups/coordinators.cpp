@@ -4,7 +4,6 @@
 #include "../core/waiting_calls.h"
 #include "../settings/node_settings.h"
 #include "esc/base/crc32c.h"
-#include "esc/broker/broker.h"
 
 namespace esc::broker {
 namespace {
@@ -17,6 +16,10 @@ coord::TopicInfo info(const replica::Topic& topic) {
 
 std::optional<coord::TopicInfo> info_or_nothing(const replica::Topic* topic) {
   return topic == nullptr ? std::nullopt : std::optional(info(*topic));
+}
+
+void finish_coordinator_call(Broker& origin, CoordinatorCall& call) {
+  call.finish(origin);
 }
 
 }  // namespace
@@ -69,17 +72,9 @@ void submit_coordinator_call(CoreContext& context, std::string_view group,
 }
 
 void submit_coordinator_call(CoreContext& context, RaftGroupId group, std::unique_ptr<CoordinatorCall> call) {
-  CoordinatorCall& sent = *call.release();
-  sent.group = group;
-  sent.target = context.router().core_of(group);
-  sent.run = [](Call& base, Broker& target) {
-    target.coordinators().begin(target, static_cast<CoordinatorCall&>(base));
-  };
-  sent.done = [](Call& base, Broker& origin) {
-    const std::unique_ptr<CoordinatorCall> owned(&static_cast<CoordinatorCall&>(base));
-    owned->finish(origin);
-  };
-  context.router().send(sent);
+  call->group = group;
+  Router& router = context.router();
+  router.call<&Coordinators::begin, &finish_coordinator_call>(router.core_of(group), std::move(call));
 }
 
 Coordinators::Machine& Coordinators::machine(RaftGroupId group) {
@@ -116,14 +111,14 @@ wire::ErrorCode Coordinators::check(RaftGroupId id) {
   return loading ? wire::ErrorCode::coordinator_load_in_progress : wire::ErrorCode::not_coordinator;
 }
 
-void Coordinators::begin(Broker& owner, CoordinatorCall& call) {
-  call.owner = &owner;
+void Coordinators::begin(CoordinatorCall& call) {
+  call.owner = this;
   call.answer.code = check(call.group);
   if (call.answer.code == wire::ErrorCode::not_coordinator && forwarded_reads_.forward(call)) return;
   if (call.answer.code != wire::ErrorCode::none) return finish(call);
   if (!call.may_begin(context_)) return beginning_.push_back(call);
   Machine& here = machine(call.group);
-  call.begin(*here.coordinator, owner);
+  call.begin(*here.coordinator);
   flush(here);
 }
 
@@ -205,17 +200,13 @@ std::uint32_t Coordinators::do_work(Nanos now) {
     work += flush(here);
   }
   work += forwarded_reads_.do_work(now);
-  work += poll_waiting_calls(beginning_, [this](Call& base) {
-    auto& call = static_cast<CoordinatorCall&>(base);
+  work += poll_waiting_calls(beginning_, [this](CoordinatorCall& call) {
     const bool ready = context_.shutting_down() || call.may_begin(context_);
-    if (ready) begin(*call.owner, call);
+    if (ready) begin(call);
     return ready;
   });
-  return work + poll_waiting_calls(finishing_, [this](Call& call) {
-           const bool ready = static_cast<CoordinatorCall&>(call).may_finish(context_);
-           if (ready) context_.router().reply(call);
-           return ready;
-         });
+  return work + reply_to_finished(context_.router(), finishing_,
+                                  [this](CoordinatorCall& call) { return call.may_finish(context_); });
 }
 
 // Deletes the offsets of deleted topics. An unknown topic may just be newer than this core's catalog, so it

@@ -28,12 +28,11 @@ inline constexpr FeatureLevel kConsumerGroupsSince{2};
 
 // A request, or part of one, for one coordinator. These calls are allocated on the heap instead of in the
 // fixed-size request pool, because they can wait for a long time and there are few of them.
-struct CoordinatorCall : Call {
-  virtual ~CoordinatorCall() = default;
+struct CoordinatorCall : Call, RouterOwned, ListNode<CoordinatorCall> {
   // Starts the work. It runs on the leader node, on the core that owns the Raft group. An implementation must
   // either call Coordinators::finish() or pass token() to the coordinator, whose response then completes the
   // call.
-  virtual void begin(coord::Coordinator& coordinator, Broker& owner) = 0;
+  virtual void begin(coord::Coordinator& coordinator) = 0;
   // Returns false to delay begin(). The Raft group's core checks again in each event loop iteration.
   [[nodiscard]] virtual bool may_begin(CoreContext&) { return true; }
   // Returns false to delay the response. The Raft group's core checks again in each event loop iteration.
@@ -51,7 +50,7 @@ struct CoordinatorCall : Call {
   [[nodiscard]] coord::Token token() const { return reinterpret_cast<coord::Token>(this); }
 
   Request* request = nullptr;
-  Broker* owner = nullptr;  // the broker of the Raft group's core
+  Coordinators* owner = nullptr;  // the instance on the Raft group's core
   RaftGroupId group;
   coord::Response answer;
 };
@@ -92,7 +91,8 @@ class Coordinators {
   // clients.
   [[nodiscard]] wire::ErrorCode check(RaftGroupId group);
 
-  void begin(Broker& owner, CoordinatorCall& call);
+  [[nodiscard]] CoreContext& context() { return context_; }
+  void begin(CoordinatorCall& call);
   void finish(CoordinatorCall& call);
   [[nodiscard]] coord::Coordinator& of(RaftGroupId group) { return *machine(group).coordinator; }
   [[nodiscard]] ForwardedReads& forwarded_reads() { return forwarded_reads_; }
@@ -135,8 +135,8 @@ class Coordinators {
   // Indexed by Raft group id. An element is null until this core first uses that Raft group.
   std::vector<std::unique_ptr<Machine>> machines_;
   ForwardedReads forwarded_reads_{context_, *this};
-  IntrusiveList<Call> beginning_;
-  IntrusiveList<Call> finishing_;
+  IntrusiveList<CoordinatorCall> beginning_;
+  IntrusiveList<CoordinatorCall> finishing_;
   Nanos next_topic_check_ = 0;
 };
 

@@ -85,7 +85,7 @@ bool ForwardedReads::advance(std::uint64_t tag, Read& read, Nanos now) {
     return true;
   }
   if (group.leading()) {
-    coordinators_.begin(*call.owner, call);
+    coordinators_.begin(call);
     return true;
   }
   if (!read.response && now >= read.send_at &&

@@ -48,7 +48,7 @@ bool LagSurvey::take_time(CorePart& part) {
   if (!batch) return true;
   const std::int64_t written_ms = batch->log_append_time() ? batch->max_timestamp() : batch->base_timestamp();
   if (written_ms >= 0)
-    part.cursor->lag_ms = std::max<std::int64_t>(part.owner->context().router().time() - written_ms, 0);
+    part.cursor->lag_ms = std::max<std::int64_t>(part.owner->router().time() - written_ms, 0);
   return true;
 }
 
@@ -61,7 +61,7 @@ void LagSurvey::on_read(replica::PartitionRead& read, Errc code) {
 
 bool LagSurvey::read_batch(CorePart& part, std::size_t bytes) {
   const LagItem& item = *part.cursor;
-  const replica::PartitionReader reader = part.owner->context().group(item.group)->reader(item.partition);
+  const replica::PartitionReader reader = part.owner->group(item.group)->reader(item.partition);
   if (!reader.exists()) return true;
   part.read.offset = std::max(Offset(item.committed.offset), item.log_start);
   part.read.until = part.read.offset.next();
@@ -73,7 +73,7 @@ bool LagSurvey::read_batch(CorePart& part, std::size_t bytes) {
 
 // Measures one item. Returns false if it has started an asynchronous read.
 bool LagSurvey::look_at(CorePart& part, LagItem& item) {
-  const replica::PartitionReader reader = part.owner->context().group(item.group)->reader(item.partition);
+  const replica::PartitionReader reader = part.owner->group(item.group)->reader(item.partition);
   if (!reader.exists()) {
     item.code = wire::ErrorCode::unknown_topic_or_partition;
     return true;
@@ -93,11 +93,17 @@ bool LagSurvey::look_at(CorePart& part, LagItem& item) {
   return part.scratch.empty() || read_batch(part, kFirstReadBytes);
 }
 
+void LagSurvey::run_part(CoreContext& owner, CorePart& part) {
+  part.owner = &owner;
+  part.cursor = part.first;
+  go_on(part);
+}
+
 void LagSurvey::go_on(CorePart& part) {
   for (; part.cursor != nullptr; part.cursor = part.cursor->next) {
     if (!look_at(part, *part.cursor)) return;
   }
-  part.owner->context().router().reply(part);
+  part.owner->router().reply(part);
 }
 
 void LagSurvey::measure(CoreContext& context, BufferPool& room, std::size_t batch_bytes_max) {
@@ -113,13 +119,7 @@ void LagSurvey::measure(CoreContext& context, BufferPool& room, std::size_t batc
   });
   for (CorePart& part : parts_)
     if (part.has_items()) part.scratch = room.allocate(batch_bytes_max);
-  const auto run = [](Call& base, Broker& target) {
-    auto& part = static_cast<CorePart&>(base);
-    part.owner = &target;
-    part.cursor = part.first;
-    go_on(part);
-  };
-  gather_.send_parts(context.router(), parts_, run, &CorePart::has_items);
+  gather_.send_parts<&LagSurvey::run_part>(context.router(), parts_, &CorePart::has_items);
 }
 
 }  // namespace esc::broker

@@ -65,6 +65,7 @@ class LagSurvey {
   };
 
   virtual void done() = 0;  // Called when all items are measured. The implementation may delete this object.
+  static void run_part(CoreContext& owner, CorePart& part);
   static void go_on(CorePart& part);
   // Measures one item. Returns false if it has started an asynchronous file read.
   [[nodiscard]] static bool look_at(CorePart& part, LagItem& item);

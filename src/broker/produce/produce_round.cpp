@@ -5,6 +5,7 @@
 #include "../cluster/leader_hints.h"
 #include "../cluster/redirect.h"
 #include "../core/access.h"
+#include "../core/api_rules.h"
 #include "../core/request_fields.h"
 #include "../requests/connection.h"
 #include "../requests/quotas.h"
@@ -84,10 +85,11 @@ bool find_target(const ProduceTerms& terms, const TopicView* view, std::int32_t 
   return false;
 }
 
-void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& terms, const TopicView* view,
-                  std::int32_t index, const wire::NullableBytes& records, ProduceItem& item) {
+void prepare_item(const ProducePath& path, RequestMemory& memory, const ProduceTerms& terms,
+                  const TopicView* view, std::int32_t index, const wire::NullableBytes& records,
+                  ProduceItem& item) {
   if (!find_target(terms, view, index, item)) return;
-  wire::ProduceBatchLimits limits = produce_limits(broker.context(), *view);
+  wire::ProduceBatchLimits limits = produce_limits(path.context, *view);
   limits.produce_version = terms.version;
   limits.transactions_supported = !terms.transactional_id.none();
   limits.verify_records = !RecordReader::wanted(view->settings);
@@ -99,7 +101,7 @@ void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& ter
   const wire::BatchView batch = *wire::BatchView::parse(item.batch);
   item.record_count = batch.record_count();
   if (batch.transactional()) {
-    if (!has_coordinator(broker.context().options(), batch.producer_id()))
+    if (!has_coordinator(path.context.options(), batch.producer_id()))
       return item.evaluate({wire::ErrorCode::invalid_producer_id_mapping,
                             "this producer id was not assigned by a transaction coordinator"});
     const auto kept = memory.allocate<TransactionalItem>(1);
@@ -111,29 +113,32 @@ void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& ter
     item.transaction = kept.data();
   }
   if (!limits.verify_records || batch.codec() != wire::Codec::none)
-    broker.record_reader().read(memory, *view, limits, item);
+    path.record_reader.read(memory, *view, limits, item);
 }
 
-bool ProduceRound::prepare(const Broker& broker, RequestMemory& room, std::size_t count) {
+bool ProduceRound::prepare(const Router& router, RequestMemory& room, std::size_t count) {
   memory = &room;
-  return Scatter::prepare(broker, room, count);
+  return Scatter::prepare(router, room, count);
 }
 
-void ProduceRound::send(Broker& broker, Request& of, const ProduceTerms& terms, void* its_context,
+void ProduceRound::send(const ProducePath& path, Request& of, const ProduceTerms& terms, void* its_context,
                         Gather::Then ended) {
   request = &of;
   connection = of.connection;
   // Copy the principal, because other cores read it and the connection may close.
-  principal =
-      depends_on_catalog(broker.context(), of) ? memory->keep(of.client().principal) : std::string_view();
+  principal = depends_on_catalog(path.context, of) ? memory->keep(of.client().principal) : std::string_view();
   has_groups = !of.client().groups.empty();
   deadline = terms.deadline;
   context = its_context;
   then = ended;
-  broker.record_reader().pass(*this);
+  of.timeline.api = flight::Api::produce;
+  of.timeline.dispatched = path.context.env().clock.now();
+  path.record_reader.pass(*this);
 }
 
-void ProduceRound::go_on(Router& router) {
+void ProduceRound::go_on(CoreContext& core) {
+  Router& router = core.router();
+  request->timeline.validated = core.env().clock.now();
   const std::uint32_t used = split(router, items, parts);
   for (ProduceCall& call : parts) {
     call.request = request;
@@ -146,10 +151,15 @@ void ProduceRound::go_on(Router& router) {
   if (request->connection != nullptr) request->connection->count_calls(parts, &ProduceCall::has_items);
   parts[router.self().value()].sole = used == 1;
   gather.begin(context, then);
-  gather.send_parts(router, parts, &run_produce, &ProduceCall::has_items);
+  gather.send_parts<&ProduceQueue::run>(router, parts, &ProduceCall::has_items);
 }
 
-bool ProduceRound::settle(Broker& broker) {
+bool ProduceRound::settle(const ProducePath& path) {
+  flight::Timeline& timeline = request->timeline;
+  timeline.gathered = path.context.env().clock.now();
+  for (const ProduceCall& call : parts) {
+    if (call.has_items() && call.times.finished >= timeline.append.finished) timeline.append = call.times;
+  }
   bool any_error = false;
   for (const ProduceItem& item : items) {
     wire::ProduceResponse::Partition& answer = *item.answer;
@@ -162,7 +172,7 @@ bool ProduceRound::settle(Broker& broker) {
     answer.log_append_time_ms = ok ? item.append_time : -1;
     any_error = any_error || !ok;
     LeaderHints::note(*request, item.group, item.code, answer.current_leader);
-    if (!ok) broker.context().metrics().produce_errors.add();
+    if (!ok) path.context.metrics().produce_errors.add();
   }
   return any_error;
 }
@@ -184,21 +194,21 @@ void report_large_batches(CoreContext& context, std::span<const wire::ProduceRes
 
 }  // namespace
 
-void respond_to_produce(Broker& broker, Request& request, const ProduceTerms& terms,
+void respond_to_produce(const ProducePath& path, Request& request, const ProduceTerms& terms,
                         std::span<const wire::ProduceResponse::Topic> topics, bool any_error) {
-  if (any_error) report_large_batches(broker.context(), topics);
-  broker.context().metrics().produce_latency.record(
-      static_cast<std::uint64_t>(broker.context().env().clock.now() - request.started));
+  if (any_error) report_large_batches(path.context, topics);
+  path.context.metrics().produce_latency.record(
+      static_cast<std::uint64_t>(path.context.env().clock.now() - request.started));
   if (terms.acks == 0) {
     request.respond = false;
     request.close_after = any_error;  // the only way to signal an error with acks=0
-    broker.quotas().hold_up(request.connection, wire::ApiKey::produce);
-    broker.request_manager().complete(request);
+    path.quotas.hold_up(request.connection, api_rules(request.header).quota);
+    path.request_manager.complete(request);
     return;
   }
   wire::ProduceResponse response;
   response.responses = topics;
-  broker.leader_hints().respond(request, response);
+  path.leader_hints.respond(request, response);
 }
 
 }  // namespace esc::broker

@@ -7,9 +7,22 @@
 #include <string_view>
 
 #include "esc/wire/api/produce.h"
-#include "produce_call.h"
+#include "produce_queue.h"
 
 namespace esc::broker {
+
+class LeaderHints;
+class Quotas;
+class RecordReader;
+
+// The components that process a Produce request on the connection's core.
+struct ProducePath {
+  CoreContext& context;
+  RequestManager& request_manager;
+  Quotas& quotas;
+  RecordReader& record_reader;
+  LeaderHints& leader_hints;
+};
 
 // The request parameters that apply to all batches.
 struct ProduceTerms {
@@ -30,6 +43,11 @@ struct ProduceTerms {
 [[nodiscard]] ProduceTerms terms_of_topic(CoreContext& context, const Request& request, ProduceTerms terms,
                                           const TopicView* view, std::string_view name);
 
+// Counts the request for the topic's latency budget. `view` may be null.
+inline void note_topic(Request& request, const TopicView* view) {
+  if (view != nullptr) request.timeline.add_topic({view->hash, view->settings.latency_budget});
+}
+
 // Returns the topic's limits for validating a batch.
 [[nodiscard]] wire::ProduceBatchLimits produce_limits(CoreContext& context, const TopicView& view);
 
@@ -37,8 +55,9 @@ struct ProduceTerms {
 [[nodiscard]] bool find_target(const ProduceTerms& terms, const TopicView* view, std::int32_t index,
                                ProduceItem& item);
 // Calls find_target() and validates the batch. The result is in item.code.
-void prepare_item(Broker& broker, RequestMemory& memory, const ProduceTerms& terms, const TopicView* view,
-                  std::int32_t index, const wire::NullableBytes& records, ProduceItem& item);
+void prepare_item(const ProducePath& path, RequestMemory& memory, const ProduceTerms& terms,
+                  const TopicView* view, std::int32_t index, const wire::NullableBytes& records,
+                  ProduceItem& item);
 
 // The round has one item (ProduceItem) for each batch.
 struct ProduceRound : Scatter<ProduceCall>, ListNode<ProduceRound>, SideCall {
@@ -53,16 +72,17 @@ struct ProduceRound : Scatter<ProduceCall>, ListNode<ProduceRound>, SideCall {
   Gather::Then then = nullptr;
   bool reading = false;  // the side thread is processing the records
 
-  [[nodiscard]] bool prepare(const Broker& broker, RequestMemory& room, std::size_t count);
+  [[nodiscard]] bool prepare(const Router& router, RequestMemory& room, std::size_t count);
   // Finishes validating the prepared items and sends them to their Raft groups. `ended` runs on this core
   // when every item has a result.
-  void send(Broker& broker, Request& of, const ProduceTerms& terms, void* its_context, Gather::Then ended);
-  void go_on(Router& router);  // called by RecordReader to send the validated items
+  void send(const ProducePath& path, Request& of, const ProduceTerms& terms, void* its_context,
+            Gather::Then ended);
+  void go_on(CoreContext& core);  // called by RecordReader to send the validated items
   // Writes the results into the response. Returns true if any item failed.
-  bool settle(Broker& broker);
+  bool settle(const ProducePath& path);
 };
 
-void respond_to_produce(Broker& broker, Request& request, const ProduceTerms& terms,
+void respond_to_produce(const ProducePath& path, Request& request, const ProduceTerms& terms,
                         std::span<const wire::ProduceResponse::Topic> topics, bool any_error);
 
 }  // namespace esc::broker

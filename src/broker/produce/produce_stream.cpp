@@ -61,7 +61,7 @@ void ProduceStream::read_fields(ByteView& bytes) {
       return;
     case wire::IncrementalProduceParser::Step::request:
       if (!begin_request(fields)) return fail("no memory for the topics of the request");
-      if (!broker_.quotas().admit_produce(request_.connection, frame_bytes_, fields.acks != 0))
+      if (!path_.quotas.admit_produce(request_.connection, frame_bytes_, fields.acks != 0))
         fail(Quotas::kProduceRejected);
       return;
     case wire::IncrementalProduceParser::Step::topic:
@@ -82,9 +82,9 @@ bool ProduceStream::begin_request(const wire::ProduceFields& fields) {
   request_.header = fields.header;
   request_.header.client_id = request_.memory.keep(fields.header.client_id.value_or(""));
   request_.connection->note_client_id(request_.header.client_id);
-  if (broker_.quotas().any())
-    broker_.quotas().recognize(*request_.connection, request_.header.client_id.value_or(""));
-  terms_ = make_terms(broker_.context(), request_, fields.acks, fields.timeout_ms, fields.transactional_id);
+  if (path_.quotas.any())
+    path_.quotas.recognize(*request_.connection, request_.header.client_id.value_or(""));
+  terms_ = make_terms(path_.context, request_, fields.acks, fields.timeout_ms, fields.transactional_id);
   if (fields.topics > frame_left_ + kRoundBytes) return false;
   topics_ = request_.memory.allocate<wire::ProduceResponse::Topic>(fields.topics);
   return topics_.data() != nullptr;
@@ -98,19 +98,20 @@ bool ProduceStream::begin_topic(const wire::ProduceFields& fields) {
   topic.name = request_.memory.keep(fields.topic);
   topic.topic_id = fields.topic_id;
   topic.partition_responses = partitions_;
+  note_topic(request_, this->topic());
   return true;
 }
 
 // Looks up the topic for each batch, because it may be deleted while the request arrives.
 const TopicView* ProduceStream::topic() const {
   const wire::ProduceResponse::Topic& topic = topics_[topics_begun_ - 1];
-  return find_topic(broker_.context().cluster(), terms_.version >= wire::kProduceTopicIdsSince,
-                    topic.topic_id, topic.name);
+  return find_topic(path_.context.cluster(), terms_.version >= wire::kProduceTopicIdsSince, topic.topic_id,
+                    topic.name);
 }
 
 // Authorizes each batch, because the client may lose write permission while the request arrives.
 ProduceTerms ProduceStream::terms_now(const TopicView* view) const {
-  return terms_of_topic(broker_.context(), request_, terms_, view, topics_[topics_begun_ - 1].name);
+  return terms_of_topic(path_.context, request_, terms_, view, topics_[topics_begun_ - 1].name);
 }
 
 // Allocates a buffer for the current batch. Returns false if the connection must wait.
@@ -120,14 +121,14 @@ bool ProduceStream::find_room() {
   item.answer = &partitions_[partitions_begun_];
   const TopicView* const view = topic();
   const bool taken = find_target(terms_now(view), view, item.answer->index, item);
-  if (taken && batch_bytes_ > produce_limits(broker_.context(), *view).batch_bytes_max)
+  if (taken && batch_bytes_ > produce_limits(path_.context, *view).batch_bytes_max)
     item.evaluate({wire::ErrorCode::message_too_large, "batch exceeds max.message.bytes"});
   if (item.code == wire::ErrorCode::none && batch_bytes_ > 0) {
-    filling_ = broker_.request_manager().request_memory_queue().allocate(request_.connection->memory_waiter(),
-                                                                         batch_bytes_);
+    filling_ = path_.request_manager.request_memory_queue().allocate(request_.connection->memory_waiter(),
+                                                                     batch_bytes_);
     if (filling_.empty()) {
       if (filled_->items > 0) send_round();
-      broker_.request_manager().wait_for_memory(request_.connection->memory_waiter());
+      path_.request_manager.wait_for_memory(request_.connection->memory_waiter());
       return false;
     }
   }
@@ -142,11 +143,11 @@ bool ProduceStream::find_round() {
   const auto idle = std::ranges::find(rounds_, false, &Round::out);
   if (idle == rounds_.end()) return false;
   idle->stream = this;
-  idle->memory.open(broker_.request_manager().request_pool());
-  if (!idle->work.prepare(broker_, idle->memory, kRoundItems)) {
+  idle->memory.open(path_.request_manager.request_pool());
+  if (!idle->work.prepare(path_.context.router(), idle->memory, kRoundItems)) {
     drop_round(*idle);
     if (request_.connection != nullptr)
-      broker_.request_manager().wait_for_memory(request_.connection->memory_waiter());
+      path_.request_manager.wait_for_memory(request_.connection->memory_waiter());
     return false;
   }
   filled_ = &*idle;
@@ -165,10 +166,10 @@ void ProduceStream::end_batch() {
   ProduceItem& item = filled_->work.items[filled_->items++];
   item.held = std::exchange(filling_, {});
   if (request_.connection != nullptr)
-    broker_.request_manager().request_memory_queue().settle(request_.connection->memory_waiter());
+    path_.request_manager.request_memory_queue().settle(request_.connection->memory_waiter());
   if (item.code == wire::ErrorCode::none) {
     const TopicView* const view = topic();
-    prepare_item(broker_, filled_->memory, terms_now(view), view, item.answer->index,
+    prepare_item(path_, filled_->memory, terms_now(view), view, item.answer->index,
                  item.held.first(batch_bytes_), item);
   }
   filled_->bytes += item.held.size();
@@ -181,14 +182,17 @@ void ProduceStream::send_round() {
   round.work.items = round.work.items.first(round.items);
   round.out = true;
   ++out_;
-  round.work.send(broker_, request_, terms_, &round, [](void* context) {
+  // The latency counts from the last round, because the upload until then is the client's time.
+  if (request_.connection != nullptr)
+    request_.timeline.started = path_.context.env().clock.now() - request_.connection->take_frame_delay();
+  round.work.send(path_, request_, terms_, &round, [](void* context) {
     auto& done = *static_cast<Round*>(context);
     done.stream->round_done(done);
   });
 }
 
 void ProduceStream::round_done(Round& round) {
-  any_error_ = round.work.settle(broker_) || any_error_;
+  any_error_ = round.work.settle(path_) || any_error_;
   drop_round(round);
   --out_;
   if (frame_left_ == 0 && phase_ == Phase::over && filled_ == nullptr) {
@@ -201,7 +205,7 @@ void ProduceStream::round_done(Round& round) {
 void ProduceStream::drop_round(Round& round) {
   for (std::size_t i = 0; i < round.items; ++i) {
     const ByteSpan held = round.work.items[i].held;
-    if (!held.empty()) broker_.request_manager().request_pool().free(held);
+    if (!held.empty()) path_.request_manager.request_pool().free(held);
   }
   std::construct_at(&round.work);
   round.memory.release();
@@ -213,7 +217,7 @@ void ProduceStream::drop_round(Round& round) {
 void ProduceStream::fail(std::string_view reason) {
   failure_ = reason;
   phase_ = Phase::over;
-  if (!filling_.empty()) broker_.request_manager().request_pool().free(std::exchange(filling_, {}));
+  if (!filling_.empty()) path_.request_manager.request_pool().free(std::exchange(filling_, {}));
 }
 
 void ProduceStream::abandon() {
@@ -232,9 +236,9 @@ void ProduceStream::end() {
 
 void ProduceStream::finish() {
   const std::unique_ptr<ProduceStream> self(this);
-  if (request_.connection == nullptr) return broker_.request_manager().complete(request_);
-  if (!failure_.empty()) return broker_.request_manager().protocol_error(request_, failure_);
-  respond_to_produce(broker_, request_, terms_, topics_, any_error_);
+  if (request_.connection == nullptr) return path_.request_manager.complete(request_);
+  if (!failure_.empty()) return path_.request_manager.protocol_error(request_, failure_);
+  respond_to_produce(path_, request_, terms_, topics_, any_error_);
 }
 
 }  // namespace esc::broker

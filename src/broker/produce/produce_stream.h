@@ -19,8 +19,8 @@ namespace esc::broker {
 class ProduceStream {
  public:
   // `frame_bytes` is the total size of the request.
-  ProduceStream(Broker& broker, Request& request, std::uint32_t frame_bytes)
-      : broker_(broker), request_(request), frame_bytes_(frame_bytes), frame_left_(frame_bytes) {}
+  ProduceStream(const ProducePath& path, Request& request, std::uint32_t frame_bytes)
+      : path_(path), request_(request), frame_bytes_(frame_bytes), frame_left_(frame_bytes) {}
 
   // The result of take(). `part` means that more of the request is expected, `ended` that all of it was
   // consumed, and `broken` that it could not be processed. After `ended` or `broken`, the stream completes
@@ -70,7 +70,7 @@ class ProduceStream {
   void end();
   void finish();
 
-  Broker& broker_;
+  const ProducePath& path_;
   Request& request_;
   const std::uint32_t frame_bytes_;
   std::uint32_t frame_left_;

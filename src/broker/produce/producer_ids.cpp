@@ -21,11 +21,8 @@ void ProducerIds::enqueue(ProducerIdCall& call) {
 }
 
 std::uint32_t ProducerIds::do_work(Nanos now) {
-  return poll_waiting_calls(waiting_, [&](Call& call) {
-    const bool finished = advance(static_cast<ProducerIdCall&>(call), now);
-    if (finished) context_.router().reply(call);
-    return finished;
-  });
+  return reply_to_finished(context_.router(), waiting_,
+                           [&](ProducerIdCall& call) { return advance(call, now); });
 }
 
 // Returns true when the call is finished. All failures are temporary, so the error is a retriable one.
@@ -66,8 +63,7 @@ void ProducerIds::on_service(RaftGroupId group, NodeId from, peer::Service servi
   ByteReader reader(payload);
   const auto id = reader.number<std::int64_t>();
   if (service.kind != kServiceProducerId || !reader.at_end() || id < 0) return;
-  waiting_.for_each([&](Call& waiting) {
-    auto& call = static_cast<ProducerIdCall&>(waiting);
+  waiting_.for_each([&](ProducerIdCall& call) {
     if (call.group == group && call.tag == service.tag) call.id = id;
   });
 }

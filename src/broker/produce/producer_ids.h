@@ -13,7 +13,7 @@ namespace esc::broker {
 
 struct Request;
 
-struct ProducerIdCall : Call {
+struct ProducerIdCall : Call, ListNode<ProducerIdCall> {
   Request* request = nullptr;
   RaftGroupId group;
   std::uint64_t tag = 0;
@@ -37,7 +37,7 @@ class ProducerIds {
   void ask_leader(ProducerIdCall& call, Nanos now);
 
   CoreContext& context_;
-  IntrusiveList<Call> waiting_;
+  IntrusiveList<ProducerIdCall> waiting_;
   std::uint64_t last_tag_ = 0;
 };
 

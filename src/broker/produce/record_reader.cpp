@@ -106,10 +106,10 @@ void read_long(ProduceItem& item, wire::PlainRecords& plain, std::vector<std::by
   if (!compressed.empty()) work.compressed = copy_to_heap(compressed);
 }
 
-void read_on_side_thread(SideCall& call) {
+void read_on_side_thread(ProduceRound& round) {
   thread_local wire::PlainRecords plain;
   thread_local std::vector<std::byte> room;
-  for (ProduceItem& item : static_cast<ProduceRound&>(call).items) {
+  for (ProduceItem& item : round.items) {
     if (item.work == nullptr) continue;
     read_long(item, plain, room);
     // Release oversized buffers.
@@ -200,17 +200,16 @@ void RecordReader::pass(ProduceRound& round) {
     return item.code == wire::ErrorCode::none && item.work != nullptr;
   };
   round.reading = std::ranges::any_of(round.items, is_left);
-  if (!round.reading && waiting_.empty()) return round.go_on(context_.router());
+  if (!round.reading && waiting_.empty()) return round.go_on(context_);
   waiting_.push_back(round);
   if (!round.reading) return let_go();
-  round.SideCall::run = &read_on_side_thread;
-  round.SideCall::done = [](SideCall& call, Broker& origin) {
-    auto& read = static_cast<ProduceRound&>(call);
-    read.reading = false;
-    take_compressed(read);
-    origin.record_reader().let_go();
-  };
-  context_.router().send_to_side_thread(round);
+  context_.router().call_side_thread<&read_on_side_thread, &RecordReader::on_read>(round);
+}
+
+void RecordReader::on_read(ProduceRound& round) {
+  round.reading = false;
+  take_compressed(round);
+  let_go();
 }
 
 // Sends the rounds that are ready, preserving the order within each connection.
@@ -222,7 +221,7 @@ void RecordReader::let_go() {
     });
     if (next == nullptr) return;
     next->ListNode<ProduceRound>::unlink();
-    next->go_on(context_.router());
+    next->go_on(context_);
   }
 }
 

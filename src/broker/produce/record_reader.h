@@ -33,6 +33,7 @@ class RecordReader {
   [[nodiscard]] wire::BatchVerdict read_ids(RequestMemory& memory, const TopicView& view,
                                             const wire::ProduceBatchLimits& limits, wire::BatchView batch,
                                             ByteView records, ProduceItem& item);
+  void on_read(ProduceRound& round);
   // Sends the waiting rounds that are ready, preserving the order within each connection.
   void let_go();
 

@@ -3,16 +3,15 @@
 #include <utility>
 
 #include "../core/every_core.h"
-#include "connection.h"
 #include "esc/base/text.h"
 
 namespace esc::broker {
 
-Clients::Clients(Broker& broker)
-    : broker_(broker),
-      context_(broker.context()),
-      request_manager_(broker.request_manager()),
-      mover_(broker) {
+Clients::Clients(const ConnectionServices& services)
+    : services_(services),
+      context_(services.context),
+      request_manager_(services.request_manager),
+      mover_(*this, services_) {
   store_.reserve(1024);
   free_.reserve(1024);
 }
@@ -21,7 +20,7 @@ Clients::~Clients() = default;
 
 Connection& Clients::next_free() {
   if (free_.empty()) {
-    store_.push_back(std::make_unique<Connection>(broker_));
+    store_.push_back(std::make_unique<Connection>(*this, services_));
     free_.push_back(store_.back().get());
   }
   return *free_.back();
@@ -59,7 +58,7 @@ void Clients::adopt(io::AcceptedSocket socket) {
   if (!id) return report_rejection(id.error());
   add(connection);
   connection.open(*id, socket.listener, context_.env().clock.now());
-  const Nanos wait = broker_.quotas().reject_connection(connection.client().host);
+  const Nanos wait = services_.quotas.reject_connection(connection.client().host);
   if (wait == 0) return;
   context_.metrics().connections_throttled.add();
   connection.end_after(wait);
@@ -138,7 +137,7 @@ void Clients::close_outdated_sessions() {
 
 void Clients::close_if_outdated(Connection& connection) {
   const Claim* const login = connection.login().done.get();
-  if (login == nullptr || broker_.authenticator().holds(*login)) return;
+  if (login == nullptr || services_.authenticator.holds(*login)) return;
   context_.log().log_limited(
       context_.client_limiter(), obs::LogLevel::info, "client_closed",
       {{"reason", "the user was changed or deleted, so the client must authenticate again"},
@@ -174,11 +173,9 @@ void Clients::evict_stalled(Nanos now) {
 // reveal both cases, and the function then starts over.
 void collect_clients(Router& router, ClientHistory (Clients::*list)(),
                      std::function<void(ClientHistory)> done) {
-  ask_every_core(
+  ask_every_core<Clients>(
       router,
-      [list](Broker& target) {
-        return std::pair((target.clients().*list)(), target.clients().mover().transfer_digest());
-      },
+      [list](Clients& target) { return std::pair((target.*list)(), target.mover().transfer_digest()); },
       [&router, list, done = std::move(done)](const auto& cores) {
         std::uint64_t digest = 0;
         for (const auto& core : cores) digest ^= core.answer.second;

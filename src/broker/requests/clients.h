@@ -11,15 +11,15 @@
 #include <vector>
 
 #include "client_history.h"
+#include "connection.h"
 #include "connection_mover.h"
 #include "esc/base/intrusive_list.h"
-#include "esc/broker/broker.h"
 
 namespace esc::broker {
 
 class Clients {
  public:
-  explicit Clients(Broker& broker);
+  explicit Clients(const ConnectionServices& services);
   ~Clients();
   Clients(const Clients&) = delete;
   Clients& operator=(const Clients&) = delete;
@@ -58,7 +58,7 @@ class Clients {
   void close_if_outdated(Connection& connection);
   void evict_stalled(Nanos now);
 
-  Broker& broker_;
+  const ConnectionServices services_;
   CoreContext& context_;
   RequestManager& request_manager_;
   std::vector<std::unique_ptr<Connection>> store_;

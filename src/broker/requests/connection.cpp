@@ -10,6 +10,7 @@
 #include "esc/auth/acl.h"
 #include "esc/auth/node_access.h"
 #include "esc/base/text.h"
+#include "esc/flight/core_recorder.h"
 
 namespace esc::broker {
 namespace {
@@ -60,8 +61,11 @@ const ClientIdentity& Request::client() const {
   return connection == nullptr ? kUnknown : connection->client();
 }
 
-Connection::Connection(Broker& broker)
-    : broker_(broker), context_(broker.context()), request_manager_(broker.request_manager()) {
+Connection::Connection(Clients& clients, const ConnectionServices& services)
+    : clients_(clients),
+      services_(services),
+      context_(services.context),
+      request_manager_(services.request_manager) {
   memory_waiter_.context = this;
   memory_waiter_.retry = [](MemoryWaiter& waiter) {
     auto& self = *static_cast<Connection*>(waiter.context);
@@ -72,13 +76,25 @@ Connection::Connection(Broker& broker)
   idle_timer_.context = this;
   idle_timer_.fire = [](io::Timer& timer) { static_cast<Connection*>(timer.context)->watch_idle(); };
   response_timer_.context = this;
-  response_timer_.fire = [](io::Timer& timer) { static_cast<Connection*>(timer.context)->send_responses(); };
+  response_timer_.fire = [](io::Timer& timer) {
+    auto& self = *static_cast<Connection*>(timer.context);
+    // A request that a quota has delayed does not count as slow.
+    self.requests_.for_each([](Request& request) { request.timeline.api = flight::Api::other; });
+    self.throttled_until_ = self.context_.env().clock.now();
+    self.send_responses();
+  };
 }
 
 Connection::~Connection() {
   context_.env().clock.disarm(idle_timer_);
   context_.env().clock.disarm(response_timer_);
   if (memory_waiter_.linked()) memory_waiter_.unlink();
+}
+
+const AdditionalListener* Connection::additional_listener() const {
+  const std::vector<AdditionalListener>& listeners = context_.options().more_listeners;
+  const std::uint32_t id = listener_.value();
+  return id == 0 || id > listeners.size() ? nullptr : &listeners[id - 1];
 }
 
 void Connection::reset(io::ConnectionId id, ListenerId listener) {
@@ -88,7 +104,7 @@ void Connection::reset(io::ConnectionId id, ListenerId listener) {
   prefix_bytes_ = frame_bytes_ = lead_bytes_ = partial_used_ = request_count_ = responses_in_send_ = 0;
   request_bytes_ = 0;
   sending_bytes_ = 0;
-  search_since = end_at_ = held_until_ = 0;
+  search_since = end_at_ = held_until_ = throttled_until_ = 0;
   quotas.reset();
   labels_.reset();
   affinity_.reset();
@@ -117,7 +133,7 @@ void Connection::watch_idle() {
   if (held_until_ != 0) {  // a throttled connection is not idle
     if (now < held_until_) return context_.env().clock.arm(idle_timer_, held_until_);
     held_until_ = 0;
-    last_progress_ = now;
+    last_progress_ = throttled_until_ = now;
     retry();
     if (closing_ || held_until_ != 0) return;
   }
@@ -141,6 +157,7 @@ void Connection::on_received(ByteView bytes, io::ReceiveLoan loan) {
     stall(bytes, loan);
     return;
   }
+  input_at_ = last_progress_ - context_.env().net.input_delay(id_);
   const ByteView rest = consume(bytes, loan);
   if (rest.empty() || closing_) {
     request_manager_.release_loan(loan);
@@ -171,13 +188,13 @@ void Connection::add_to(ClientHistory& history, bool is_open) const {
 void Connection::authenticate_by_certificate() {
   const std::string subject = context_.env().net.peer_subject(id_);
   if (closing_ || subject.empty()) return;
-  if (!broker_.authenticator().knows_users()) {
+  if (!services_.authenticator.knows_users()) {
     context_.log().log_limited(
-        broker_.authenticator().limiter(), obs::LogLevel::info, "login_put_off",
+        services_.authenticator.limiter(), obs::LogLevel::info, "login_put_off",
         {{"reason", "this node's list of users may be out of date"}, {"client", client_.address}});
     return close();  // the client reconnects
   }
-  auto claim = broker_.authenticator().examine_certificate(listener_, subject,
+  auto claim = services_.authenticator.examine_certificate(listener_, subject,
                                                            context_.env().net.peer_alternative_names(id_));
   if (claim) {
     context_.metrics().authentications_succeeded.add();
@@ -194,7 +211,7 @@ void Connection::authenticate_by_certificate() {
 void Connection::report_rejected_certificate() {
   const std::string_view cause = login_.certificate_problem;
   context_.metrics().authentication_failures.add();
-  context_.log().log_limited(broker_.authenticator().limiter(), obs::LogLevel::warn, "login_failed",
+  context_.log().log_limited(services_.authenticator.limiter(), obs::LogLevel::warn, "login_failed",
                              {{"cause", cause},
                               {"client", client_.address},
                               {"login_failures_total", context_.metrics().authentication_failures.value()}});
@@ -227,9 +244,11 @@ bool Connection::may_start_request() const {
 ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
   ESC_ASSERT(!in_consume_);
   in_consume_ = true;
+  const Nanos delay = context_.env().clock.now() - std::max(input_at_, throttled_until_);
   // Handling a request can close the connection or stop its input.
   while (!bytes.empty() && !closing_ && !discards_input_) {
     if (frame_bytes_ == 0 && !begin_frame(bytes)) continue;  // closing, or the prefix is not complete
+    frame_delay_ = std::max(frame_delay_, delay);
     if (stream_ == nullptr && partial_.empty() && !may_start_request()) break;
     if (streamed_) {
       if (stream_ == nullptr && !start_stream()) break;
@@ -292,6 +311,8 @@ bool Connection::begin_frame(ByteView& bytes) {
     return false;
   }
   frame_bytes_ = *size;
+  first_byte_at_ = input_at_;
+  frame_delay_ = 0;
   lead_bytes_ = prefix_bytes_ - static_cast<std::uint32_t>(wire::kSizePrefixBytes);
   prefix_bytes_ = 0;
   return true;
@@ -385,6 +406,8 @@ Request* Connection::add_request(std::uint32_t frame_bytes) {
   }
   request->connection = this;
   request->frame_bytes = frame_bytes;
+  request->timeline.restart(first_byte_at_, frame_delay_, request->started);
+  request->timeline.bytes = frame_bytes_;
   requests_.push_back(*request);
   ++request_count_;
   request_bytes_ += frame_bytes;
@@ -423,7 +446,7 @@ bool Connection::start_stream() {
   Request* const request = add_request(kWholeBytesMax);  // the nominal memory use of a stream
   if (request == nullptr) return false;
   context_.metrics().requests.add();
-  stream_ = std::make_unique<ProduceStream>(broker_, *request, frame_bytes_).release();
+  stream_ = std::make_unique<ProduceStream>(services_.produce_path, *request, frame_bytes_).release();
   ByteView lead = ByteView(prefix_).subspan(wire::kSizePrefixBytes);
   feed_stream(lead);
   return true;
@@ -464,6 +487,13 @@ void Connection::retry() {
   }
 }
 
+void Connection::record_latency(Request& request) {
+  const BrokerOptions& options = context_.options();
+  if (request.timeline.api == flight::Api::other || options.recorder == nullptr) return;
+  request.timeline.sent = context_.env().clock.now();
+  options.recorder->record(request.timeline, options.latency_budget);
+}
+
 // Sends the completed responses at the front of the queue in one vectored write.
 void Connection::send_responses() {
   if (sending_ || closing_ || response_timer_.armed()) return;
@@ -478,6 +508,7 @@ void Connection::send_responses() {
     if (stop) return;
     sending_bytes_ += request.answer.bytes();
     ++responses_in_send_;
+    record_latency(request);
     stop = request.close_after;
     const std::span<const struct iovec> answer = request.answer.pieces();
     if (answer.size() > pieces.room()) {
@@ -521,7 +552,7 @@ void Connection::on_sent() {
   }
   if (affinity_ != nullptr) {
     affinity_->count_exchange(pending_bytes - request_bytes_ + sending_bytes_);
-    broker_.clients().mover().consider(*this);
+    clients_.mover().consider(*this);
   }
   send_responses();
   start_first();
@@ -542,7 +573,7 @@ void Connection::start_first() {
   if (request.when_first == nullptr) return;
   const auto start = request.when_first;
   request.when_first = nullptr;
-  start(broker_, request);
+  start(*request.broker, request);
 }
 
 // Firing a timer can release completed requests, so the search restarts after each one.
@@ -652,8 +683,8 @@ void Connection::on_closed(Errc) {
     }
   }
   if (stream_ != nullptr) std::exchange(stream_, nullptr)->abandon();
-  if (fetch_session != nullptr) broker_.fetch_sessions().close(*fetch_session);
-  broker_.clients().forget(*this);
+  if (fetch_session != nullptr) services_.fetch_sessions.close(*fetch_session);
+  clients_.forget(*this);
 }
 
 }  // namespace esc::broker

@@ -13,21 +13,35 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "authentication.h"
 #include "client_history.h"
 #include "core_affinity.h"
 #include "esc/base/fixed_vector.h"
 #include "esc/base/intrusive_list.h"
-#include "esc/broker/broker.h"
 #include "esc/broker/memory_queue.h"
+#include "esc/broker/request_manager.h"
 #include "esc/io/net.h"
 #include "quotas.h"
 
 namespace esc::broker {
 
+class Clients;
 class FetchSession;
+class FetchSessions;
 class ProduceStream;
+struct ProducePath;
+
+// The components that the connections of one core use.
+struct ConnectionServices {
+  CoreContext& context;
+  RequestManager& request_manager;
+  Authenticator& authenticator;
+  Quotas& quotas;
+  FetchSessions& fetch_sessions;
+  const ProducePath& produce_path;
+};
 
 // The state of a connection between two cores. It refers to no memory of either core.
 struct MovingConnection {
@@ -53,7 +67,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   static constexpr std::size_t kResponsesPerSend = 64;
   static constexpr std::size_t kPiecesPerSend = 256;
 
-  explicit Connection(Broker& broker);
+  Connection(Clients& clients, const ConnectionServices& services);
   ~Connection() override;
 
   void open(io::ConnectionId id, ListenerId listener, Nanos now);
@@ -85,6 +99,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void retry();
   // Returns the listener that accepted this connection.
   [[nodiscard]] ListenerId listener() const { return listener_; }
+  // Returns the options of that listener, or null if it is the first listener or the admin socket.
+  [[nodiscard]] const AdditionalListener* additional_listener() const;
   [[nodiscard]] const ClientIdentity& client() const { return client_; }
   [[nodiscard]] Nanos opened_at() const { return opened_at_; }
   [[nodiscard]] Authentication& login() { return login_; }
@@ -146,7 +162,12 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   // Works like open(), but takes the state from `moving`.
   void attach(io::ConnectionId id, MovingConnection& moving);
 
+  // Returns the longest time for which input of the current request has waited for this node since the last
+  // call.
+  [[nodiscard]] Nanos take_frame_delay() { return std::exchange(frame_delay_, 0); }
+
  private:
+  void record_latency(Request& request);
   // Received bytes that cannot be processed yet, and the receive buffer that holds them.
   struct Stalled {
     ByteView rest;
@@ -180,7 +201,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void drop_partial();
   void abandon_input();
 
-  Broker& broker_;
+  Clients& clients_;
+  const ConnectionServices& services_;
   CoreContext& context_;
   RequestManager& request_manager_;
   io::ConnectionId id_;
@@ -209,6 +231,10 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   std::uint32_t partial_used_ = 0;
 
   FixedVector<Stalled, 64> stalled_;
+  Nanos input_at_ = 0;       // the arrival of the oldest unprocessed input
+  Nanos first_byte_at_ = 0;  // of the current frame
+  Nanos frame_delay_ = 0;
+  Nanos throttled_until_ = 0;  // earlier waits were caused by a quota
   bool receive_paused_ = false;
   bool closing_ = false;
   bool discards_input_ = false;  // input is discarded, and the connection closes after the last response

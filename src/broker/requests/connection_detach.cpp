@@ -58,7 +58,7 @@ std::unique_ptr<MovingConnection> Connection::try_detach() {
   moving->labels = std::move(labels_);
   moving->quotas = std::move(quotas);
   moving->affinity = std::move(affinity_);
-  if (fetch_session != nullptr) moving->fetch_session = broker_.fetch_sessions().detach(*fetch_session);
+  if (fetch_session != nullptr) moving->fetch_session = services_.fetch_sessions.detach(*fetch_session);
   moving->opened_at = opened_at_;
   moving->last_progress = last_progress_;
   moving->search_since = search_since;
@@ -75,7 +75,7 @@ void Connection::attach(io::ConnectionId id, MovingConnection& moving) {
   quotas = std::move(moving.quotas);
   affinity_ = std::move(moving.affinity);
   if (moving.fetch_session != nullptr)
-    broker_.fetch_sessions().attach(std::move(moving.fetch_session), *this);
+    services_.fetch_sessions.attach(std::move(moving.fetch_session), *this);
   opened_at_ = moving.opened_at;
   last_progress_ = moving.last_progress;
   search_since = moving.search_since;

@@ -15,8 +15,8 @@ std::size_t session_bytes_of(const FetchSession* session) {
 
 }  // namespace
 
-ConnectionMover::ConnectionMover(Broker& broker)
-    : broker_(broker), context_(broker.context()), load_(context_.started_at()) {}
+ConnectionMover::ConnectionMover(Clients& clients, const ConnectionServices& services)
+    : clients_(clients), services_(services), context_(services.context), load_(context_.started_at()) {}
 
 ConnectionMover::~ConnectionMover() = default;
 
@@ -26,16 +26,6 @@ void ConnectionMover::do_work(Nanos now) {
 }
 
 // --- the source ---
-
-template <void (ConnectionMover::*run)(ConnectionMover::MoveCall&), void (ConnectionMover::*done)()>
-void ConnectionMover::send() {
-  call_.run = [](Call& call, Broker& target) {
-    (target.clients().mover().*run)(static_cast<MoveCall&>(call));
-    target.context().router().reply(call);
-  };
-  call_.done = [](Call&, Broker& source) { (source.clients().mover().*done)(); };
-  context_.router().send(call_);
-}
 
 void ConnectionMover::consider(Connection& connection) {
   if (!idle() || context_.shutting_down()) return;
@@ -48,12 +38,11 @@ void ConnectionMover::consider(Connection& connection) {
   if (target == self) return;
   phase_ = Phase::offering;
   connection_ = &connection;
-  call_.target = target;
   call_.connection_load = load_.of_connection(window->load);
   call_.source_load = load_.value();
-  call_.source_connections = broker_.clients().count();
+  call_.source_connections = clients_.count();
   call_.session_bytes = session_bytes_of(connection.fetch_session);
-  send<&ConnectionMover::receive_offer, &ConnectionMover::finish_offer>();
+  context_.router().call<&ConnectionMover::receive_offer, &ConnectionMover::finish_offer>(target, call_);
 }
 
 void ConnectionMover::forget(const Connection& connection) {
@@ -62,9 +51,9 @@ void ConnectionMover::forget(const Connection& connection) {
   if (phase_ == Phase::draining) phase_ = Phase::idle;
 }
 
-void ConnectionMover::finish_offer() {
+void ConnectionMover::finish_offer(const MoveCall& call) {
   phase_ = Phase::idle;
-  if (connection_ == nullptr || !call_.accepted) return;
+  if (connection_ == nullptr || !call.accepted) return;
   phase_ = Phase::draining;
   drain_deadline_ = context_.env().clock.now() + kDrainForMoveMax;
   // An overloaded core must try again soon if the connection does not drain in time.
@@ -82,20 +71,21 @@ void ConnectionMover::drain(Nanos now) {
   call_.connection = connection_->try_detach();
   if (call_.connection == nullptr) return;
   phase_ = Phase::transferring;
-  broker_.clients().remove(*connection_);
+  clients_.remove(*connection_);
   load_.add(-call_.connection_load);
   call_.session_bytes = session_bytes_of(call_.connection->fetch_session.get());
   call_.catalog_index = context_.cluster().catalog().applied();
   call_.transfer_id = context_.env().prng.next();
   transfer_digest_ ^= call_.transfer_id;
-  send<&ConnectionMover::receive_transfer, &ConnectionMover::finish_transfer>();
+  context_.router().call<&ConnectionMover::receive_transfer, &ConnectionMover::finish_transfer>(call_.target,
+                                                                                                call_);
 }
 
-void ConnectionMover::finish_transfer() {
+void ConnectionMover::finish_transfer(MoveCall& call) {
   phase_ = Phase::idle;
-  if (call_.connection == nullptr) return;
-  load_.add(call_.connection_load);
-  attach(call_);
+  if (call.connection == nullptr) return;
+  load_.add(call.connection_load);
+  attach(call);
 }
 
 // --- the target ---
@@ -104,27 +94,30 @@ void ConnectionMover::finish_transfer() {
 // not bring one core much closer to its limit than the others.
 void ConnectionMover::receive_offer(MoveCall& call) {
   const std::size_t surplus_max = context_.options().connections_max / 16;
-  call.accepted = has_room(call) && broker_.clients().count() <= call.source_connections + surplus_max &&
+  call.accepted = has_room(call) && clients_.count() <= call.source_connections + surplus_max &&
                   load_.can_take(call.connection_load, call.source_load);
   if (call.accepted) load_.add(call.connection_load);
+  context_.router().reply(call);
 }
 
 // A core with an older catalog would apply users and ACLs that the client has already seen replaced.
 void ConnectionMover::receive_transfer(MoveCall& call) {
-  if (!has_room(call) || context_.cluster().catalog().applied() < call.catalog_index) return;
-  context_.metrics().connections_moved.add();
-  attach(call);
+  if (has_room(call) && context_.cluster().catalog().applied() >= call.catalog_index) {
+    context_.metrics().connections_moved.add();
+    attach(call);
+  }
+  context_.router().reply(call);
 }
 
 bool ConnectionMover::has_room(const MoveCall& call) const {
-  return !context_.shutting_down() && !broker_.request_manager().is_under_pressure() &&
+  return !context_.shutting_down() && !services_.request_manager.is_under_pressure() &&
          context_.env().net.usage().connections < context_.options().connections_max / 2 &&
-         broker_.fetch_sessions().has_room(call.session_bytes);
+         services_.fetch_sessions.has_room(call.session_bytes);
 }
 
 void ConnectionMover::attach(MoveCall& call) {
   transfer_digest_ ^= call.transfer_id;
-  broker_.clients().attach(*call.connection);
+  clients_.attach(*call.connection);
   call.connection.reset();
 }
 

@@ -11,15 +11,18 @@
 #include <memory>
 
 #include "core_affinity.h"
-#include "esc/broker/broker.h"
+#include "esc/broker/core_context.h"
 
 namespace esc::broker {
 
+class Clients;
+class Connection;
+struct ConnectionServices;
 struct MovingConnection;
 
 class ConnectionMover {
  public:
-  explicit ConnectionMover(Broker& broker);
+  ConnectionMover(Clients& clients, const ConnectionServices& services);
   ~ConnectionMover();
   ConnectionMover(const ConnectionMover&) = delete;
   ConnectionMover& operator=(const ConnectionMover&) = delete;
@@ -47,19 +50,17 @@ class ConnectionMover {
     std::unique_ptr<MovingConnection> connection;  // null once a core has attached it
   };
 
-  // Sends `call_`. The function `run` executes on the target, and then `done` on this core.
-  template <void (ConnectionMover::*run)(MoveCall&), void (ConnectionMover::*done)()>
-  void send();
-  void finish_offer();
+  void finish_offer(const MoveCall& call);
   void drain(Nanos now);
-  void finish_transfer();
+  void finish_transfer(MoveCall& call);
 
   void receive_offer(MoveCall& call);
   void receive_transfer(MoveCall& call);
   [[nodiscard]] bool has_room(const MoveCall& call) const;
   void attach(MoveCall& call);
 
-  Broker& broker_;
+  Clients& clients_;
+  const ConnectionServices& services_;
   CoreContext& context_;
   CoreLoad load_;
   Phase phase_ = Phase::idle;

@@ -49,19 +49,6 @@ const ClientQuotas::CoreShare* quota_share(const Connection* client, QuotaKind k
   return share.meter == nullptr ? nullptr : &share;
 }
 
-// Returns the quota that applies to the API in addition to request time. Other APIs, such as heartbeats, are
-// not delayed by byte quotas.
-std::optional<QuotaKind> limited_by(wire::ApiKey api) {
-  switch (api) {
-    case wire::ApiKey::produce: return QuotaKind::produced_bytes;
-    case wire::ApiKey::fetch: return QuotaKind::fetched_bytes;
-    case wire::ApiKey::create_topics:
-    case wire::ApiKey::delete_topics:
-    case wire::ApiKey::create_partitions: return QuotaKind::mutations;
-    default: return std::nullopt;
-  }
-}
-
 }  // namespace
 
 Quotas::Quotas(CoreContext& context) : context_(context) {
@@ -126,9 +113,9 @@ std::uint32_t Quotas::fetch_bytes_max(const Connection* client) const {
   return share == nullptr ? UINT32_MAX : static_cast<std::uint32_t>(std::min(share->rate, bytes_max));
 }
 
-std::int32_t Quotas::hold_up(Connection* client, wire::ApiKey api) {
+std::int32_t Quotas::hold_up(Connection* client, std::optional<QuotaKind> kind) {
   Nanos wait = throttle_for(QuotaKind::request_time, debt(client, QuotaKind::request_time));
-  if (const auto kind = limited_by(api)) wait = std::max(wait, throttle_for(*kind, debt(client, *kind)));
+  if (kind) wait = std::max(wait, throttle_for(*kind, debt(client, *kind)));
   if (wait < kMillisecond) return 0;
   context_.metrics().throttle.record(static_cast<std::uint64_t>(wait));
   client->hold(context_.env().clock.now() + wait);
@@ -230,8 +217,8 @@ void Quotas::notify() {
   for (const auto& meter : std::exchange(unreported_, {}))
     uses.push_back({.of = meter->of, .price = std::exchange(meter->unreported, 0), .rate = meter->rate});
   if (context_.shutting_down()) return;
-  notify_every_core(context_.router(), [from = this, uses = std::move(uses)](Broker& target) {
-    if (&target.quotas() != from) target.quotas().add(uses);
+  notify_every_core<Quotas>(context_.router(), [from = this, uses = std::move(uses)](Quotas& target) {
+    if (&target != from) target.add(uses);
   });
 }
 

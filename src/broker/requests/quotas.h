@@ -19,6 +19,7 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,7 +27,6 @@
 #include "../settings/quota_keys.h"
 #include "esc/broker/client_identity.h"
 #include "esc/broker/core_context.h"
-#include "esc/wire/api.h"
 #include "quota_meter.h"
 
 namespace esc::broker {
@@ -105,8 +105,9 @@ class Quotas {
   [[nodiscard]] Nanos debt(const Connection* client, QuotaKind kind) const;
   // Returns the size limit of one Fetch response, or UINT32_MAX if no quota applies.
   [[nodiscard]] std::uint32_t fetch_bytes_max(const Connection* client) const;
-  // Throttles the connection if it is in debt, and returns throttle_time_ms for the response.
-  std::int32_t hold_up(Connection* client, wire::ApiKey api);
+  // Throttles the connection if it is in debt, and returns throttle_time_ms for the response. `kind` is
+  // the quota that applies in addition to request time.
+  std::int32_t hold_up(Connection* client, std::optional<QuotaKind> kind);
   // Applies the connection rate quota to a new connection. Returns 0 if the connection is accepted. Otherwise
   // returns how long the caller must wait before it closes the connection.
   [[nodiscard]] Nanos reject_connection(const std::string& host);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "../core/api_rules.h"
 #include "connection.h"
 #include "quotas.h"
 
@@ -22,8 +23,9 @@ wire::Decoded<wire::Request> parse_header_of(const Request& request) {
 
 }  // namespace
 
-RequestManager::RequestManager(CoreContext& context, Broker& broker, Serve serve)
+RequestManager::RequestManager(CoreContext& context, Quotas& quotas, Broker& broker, Handler serve)
     : context_(context),
+      quotas_(quotas),
       broker_(broker),
       serve_(serve),
       request_pool_(context.options().request_pool_bytes),
@@ -84,16 +86,16 @@ void RequestManager::begin(Request& request) {
 // Connection pointer stays valid because connections are pooled.
 void RequestManager::serve_measured(Request& request) {
   Connection* const client = request.connection;
-  if (client != nullptr) broker_.quotas().recognize(*client, request.header.client_id.value_or(""));
+  if (client != nullptr) quotas_.recognize(*client, request.header.client_id.value_or(""));
   const io::Clock& clock = context_.env().clock;
   const Nanos begun = clock.exact();
   serve_(*request.broker, request);
   const double seconds = static_cast<double>(clock.exact() - begun) / static_cast<double>(kSecond);
-  broker_.quotas().use(client, QuotaKind::request_time, 100 * seconds);
+  quotas_.use(client, QuotaKind::request_time, 100 * seconds);
 }
 
 std::int32_t RequestManager::hold_up(Request& request) {
-  return broker_.quotas().hold_up(request.connection, request.header.api->key);
+  return quotas_.hold_up(request.connection, api_rules(request.header).quota);
 }
 
 std::uint32_t RequestManager::begin_waiting() {
@@ -114,6 +116,7 @@ std::uint32_t RequestManager::begin_waiting() {
 void RequestManager::complete(Request& request) {
   ESC_ASSERT(!request.complete);
   request.complete = true;
+  request.timeline.completed = context_.env().clock.now();
   context_.env().clock.disarm(request.timer);
   if (request.connection == nullptr) {
     if (request.pass_back != nullptr) request.pass_back(*request.broker, request);
@@ -230,7 +233,7 @@ void RequestManager::wait_for_memory(MemoryWaiter& waiter) {
   request_memory_queue_.join(waiter, context_.env().clock.now());
 }
 
-void RequestManager::wait_for_response_memory(Request& request, void (*retry)(Broker&, Request&)) {
+void RequestManager::wait_for_response_memory(Request& request, Handler retry) {
   context_.metrics().memory_stalls.add();
   request.when_memory = retry;
   request.memory_waiter.context = &request;

@@ -83,6 +83,12 @@ constexpr std::array kNodeKeys = {
            .max = 10'000,
            .documentation = "Default number of partitions of a new topic"},
           [](BrokerOptions& options) -> auto& { return options.default_partitions; }),
+    field({.name = kLatencyBudgetKey,
+           .file_key = "node.latency_budget_us",
+           .type = ConfigType::real,
+           .documentation = "Time inside the node that 99 % of all its produce requests should not exceed; "
+                            "it is only monitored, and 0 means no budget"},
+          [](BrokerOptions& options) -> auto& { return options.latency_budget; }),
     field({.name = "tuning.limits.partitions_max",
            .file_key = "tuning.limits.partitions_max",
            .min = 1,
@@ -172,6 +178,11 @@ std::string whole_number(std::int64_t min, std::int64_t max) {
 }
 
 Status set(const NodeKey& key, BrokerOptions& options, std::string_view value) {
+  if (key.name == kLatencyBudgetKey) {
+    Status status = set_latency_budget(options.latency_budget, value);
+    if (!status) status.error().message = std::string(key.name) + " = " + status.error().message;
+    return status;
+  }
   const auto parsed = parse(key, value);
   if (!key.words.empty()) {
     std::string accepted;
@@ -296,6 +307,7 @@ std::span<const std::string_view> throttle_keys() {
 
 std::string value_of(const NodeKey& key, const BrokerOptions& options) {
   const std::int64_t value = key.get(options);
+  if (key.name == kLatencyBudgetKey) return format_milliseconds(value / kMicrosecond);
   return key.words.empty() ? std::to_string(value) : std::string(key.words[static_cast<std::size_t>(value)]);
 }
 
@@ -308,6 +320,11 @@ std::string_view file_key_of(std::string_view setting) {
   if (const NodeKey* const key = find_key(kNodeKeys, setting)) return key->file_key;
   const auto topic = std::ranges::find(kTopicFileKeys, setting, &Elsewhere::kafka);
   return topic == kTopicFileKeys.end() ? std::string_view() : topic->here;
+}
+
+std::string file_value_of(std::string_view setting, std::string_view value) {
+  return setting == kLatencyBudgetKey ? std::to_string(parse_milliseconds(value).value_or(0))
+                                      : std::string(value);
 }
 
 replica::SettingsOwner settings_owner(NodeId node) {

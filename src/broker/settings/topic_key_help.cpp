@@ -37,6 +37,7 @@ std::vector<HelpRow> help_rows() {
       {"Compression", "compression.lz4.level"},
       {"Compression", "compression.zstd.level"},
       {"Replication", "min.insync.replicas", {{"1", "A majority"}}},
+      {"Monitoring", kLatencyBudgetKey, {{"0", "No budget"}}},
       {"Segments", "segment.bytes"},
       {"Segments", "segment.ms"},
   };

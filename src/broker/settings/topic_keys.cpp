@@ -92,6 +92,13 @@ std::string dirty_ratio(const TopicSettings& settings) {
   return {text.data(), error == std::errc{} ? end : text.data()};
 }
 
+Status set_topic_budget(TopicSettings& settings, std::string_view value) {
+  return set_latency_budget(settings.latency_budget, value);
+}
+std::string topic_budget(const TopicSettings& settings) {
+  return format_milliseconds(settings.latency_budget / kMicrosecond);
+}
+
 constexpr std::array<std::string_view, 5> kCodecNames = {"uncompressed", "gzip", "snappy", "lz4", "zstd"};
 
 Status set_compression(TopicSettings& settings, std::string_view value) {
@@ -209,6 +216,9 @@ constexpr std::array kTopicKeys = {
              "majority is always required"},
     TopicKey{"preallocate", "log.preallocate", kBoolean, KeptRule{"false"},
              "No effect: files are preallocated automatically"},
+    TopicKey{kLatencyBudgetKey, "", ConfigType::real, OwnRule{set_topic_budget, topic_budget},
+             "Time inside the node that 99 % of the topic's produce requests should not exceed; it is only "
+             "monitored, and 0 means no budget"},
     TopicKey{"remote.copy.lag.bytes", "log.remote.copy.lag.bytes", kInt64, KeptRule{"-1", -1, kMax},
              "No effect: there is no remote storage"},
     TopicKey{"remote.copy.lag.ms", "log.remote.copy.lag.ms", kInt64, KeptRule{"0", -1, kMax},
@@ -267,6 +277,19 @@ std::size_t distance(std::string_view left, std::string_view right) {
 }
 
 }  // namespace
+
+Status set_latency_budget(Nanos& budget, std::string_view value) {
+  const auto microseconds = parse_milliseconds(value);
+  if (!microseconds || *microseconds > 60 * kSecond / kMicrosecond)
+    return reject(value, "0 for no budget, or 0.001 to 60000 milliseconds with at most three decimals");
+  budget = *microseconds * kMicrosecond;
+  return {};
+}
+
+bool has_latency_budget(const TopicOverrides& settings) {
+  const std::string* const value = find_setting(settings, kLatencyBudgetKey);
+  return value != nullptr && parse_milliseconds(*value) > 0;
+}
 
 std::span<const TopicKey> topic_keys() {
   return kTopicKeys;

@@ -19,6 +19,13 @@ namespace esc::broker {
 // The prefix of a dedup.id value that names a record header.
 inline constexpr std::string_view kIdHeaderPrefix = "header:";
 
+// A topic and a node have separate budgets under this name, so the node's value is not a topic default.
+inline constexpr std::string_view kLatencyBudgetKey = "produce.latency.budget.ms";
+// Validates and stores a value of that key. An error message begins with the value.
+[[nodiscard]] Status set_latency_budget(Nanos& budget, std::string_view value);
+// Returns true if the settings of a topic or a node have a budget other than 0.
+[[nodiscard]] bool has_latency_budget(const TopicOverrides& settings);
+
 // Each rule type defines how a value is validated and stored. A NumberRule accepts an integer in a range.
 struct NumberRule {
   std::int64_t TopicSettings::* field;

@@ -3,7 +3,6 @@
 #include <memory>
 
 #include "esc/base/fields.h"
-#include "esc/broker/broker.h"
 #include "esc/broker/services.h"
 #include "transactions.h"
 
@@ -14,9 +13,7 @@ constexpr std::size_t kMessagesWaitingMax = 100'000;  // per Raft group
 // A payload may exceed this by one message and still fits on every peer link.
 constexpr std::size_t kForwardedBytes = 12 * kKiB;
 
-struct ForwardCall : Call, DetachedCalls {
-  std::deque<txn::Message> messages;
-};
+void ignore_reply(ForwardCall&) {}
 
 }  // namespace
 
@@ -37,21 +34,10 @@ std::uint32_t TransactionRouter::do_work() {
 }
 
 void TransactionRouter::send_to_core(RaftGroupId group) {
-  ForwardCall& call = *std::make_unique<ForwardCall>().release();
-  call.messages.swap(waiting_[group.value()]);
-  call.target = context_.router().core_of(group);
-  call.run = [](Call& base, Broker& target) {
-    for (txn::Message& message : static_cast<ForwardCall&>(base).messages)
-      target.transactions().send(std::move(message));
-    target.context().router().reply(base);
-  };
-  call.done = [](Call& base, Broker&) {
-    DetachedCalls& ended = static_cast<ForwardCall&>(base);
-    ended.unlink();
-    delete &ended;
-  };
-  context_.router().keep(call);
-  context_.router().send(call);
+  auto call = std::make_unique<ForwardCall>();
+  call->messages.swap(waiting_[group.value()]);
+  Router& router = context_.router();
+  router.call<&Transactions::receive, &ignore_reply>(router.core_of(group), std::move(call));
 }
 
 bool TransactionRouter::send_to_leader(replica::RaftGroup& group) {

@@ -13,6 +13,11 @@
 
 namespace esc::broker {
 
+// Carries messages to the core of their Raft group.
+struct ForwardCall : Call, RouterOwned {
+  std::deque<txn::Message> messages;
+};
+
 class TransactionRouter {
  public:
   explicit TransactionRouter(CoreContext& context)

@@ -1,25 +1,24 @@
 #include "transactions.h"
 
-#include "esc/broker/broker.h"
-
 namespace esc::broker {
+namespace {
+
+void finish_transaction_call(TransactionCall& call) {
+  call.finish(call.answer);
+}
+
+}  // namespace
 
 void ask_coordinator(CoreContext& context, txn::Request request,
-                     std::function<void(Broker&, const txn::Response&)> finish) {
-  TransactionCall& call = *std::make_unique<TransactionCall>().release();
-  call.group = home_of_transactions(context, request.id);
-  call.request = std::move(request);
-  call.request.token = reinterpret_cast<std::uint64_t>(&call);
-  call.finish = std::move(finish);
-  call.target = context.router().core_of(call.group);
-  call.run = [](Call& base, Broker& target) {
-    target.transactions().begin(static_cast<TransactionCall&>(base));
-  };
-  call.done = [](Call& base, Broker& origin) {
-    const std::unique_ptr<TransactionCall> owned(&static_cast<TransactionCall&>(base));
-    owned->finish(origin, owned->answer);
-  };
-  context.router().send(call);
+                     std::function<void(const txn::Response&)> finish) {
+  const RaftGroupId group = home_of_transactions(context, request.id);
+  auto call = std::make_unique<TransactionCall>();
+  call->group = group;
+  call->request = std::move(request);
+  call->request.token = reinterpret_cast<std::uint64_t>(call.get());
+  call->finish = std::move(finish);
+  Router& router = context.router();
+  router.call<&Transactions::begin, &finish_transaction_call>(router.core_of(group), std::move(call));
 }
 
 Transactions::Transactions(CoreContext& context, Coordinators& groups, obs::Scope& metrics)
@@ -114,6 +113,11 @@ std::uint32_t Transactions::flush(Machine& machine) {
     ++work;
   }
   return work;
+}
+
+void Transactions::receive(ForwardCall& call) {
+  for (txn::Message& message : call.messages) send(std::move(message));
+  context_.router().reply(call);
 }
 
 void Transactions::send(txn::Message message) {

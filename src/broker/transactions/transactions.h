@@ -21,11 +21,11 @@
 
 namespace esc::broker {
 
-struct TransactionCall : Call {
+struct TransactionCall : Call, RouterOwned {
   RaftGroupId group;
   txn::Request request;
   txn::Response answer;
-  std::function<void(Broker& origin, const txn::Response&)> finish;
+  std::function<void(const txn::Response&)> finish;
 };
 
 [[nodiscard]] inline RaftGroupId home_of_transactions(const CoreContext& context, std::string_view id) {
@@ -33,7 +33,7 @@ struct TransactionCall : Call {
 }
 // Sends the request to its transaction coordinator. `finish` receives the response on the calling core.
 void ask_coordinator(CoreContext& context, txn::Request request,
-                     std::function<void(Broker&, const txn::Response&)> finish);
+                     std::function<void(const txn::Response&)> finish);
 
 class Transactions {
  public:
@@ -48,6 +48,7 @@ class Transactions {
 
   // Sends the message to the leader of its destination Raft group, which may belong to any core.
   void send(txn::Message message);
+  void receive(ForwardCall& call);
   void on_service(RaftGroupId group, ByteView payload);
 
   // Applies a committed command. Returns false if the command is from a later release and is not understood.

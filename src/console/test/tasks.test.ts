@@ -19,6 +19,13 @@ test('an unedited value is saved unchanged', () => {
   }
 })
 
+test('a latency budget keeps its fraction', () => {
+  const budget = { ...time, name: 'produce.latency.budget.ms', type: 'number' as const }
+  for (const value of ['0.25', '5', '2000']) deepEqual(parseValue(budget, inputText(budget, value)), { value })
+  equal(displayValue(budget, '0.25'), '0.25 ms')
+  for (const text of ['ms', '2s', '0,5']) equal(typeof parseValue(budget, text).error, 'string', text)
+})
+
 test('a displayed value is exact or says that it is rounded', () => {
   const shown = ['-1', '129600000', '604800001', '', 'constructor'].map((value) => displayValue(time, value))
   deepEqual(shown, ['Disabled', '36 hours', 'about 7 days', 'Not set', 'constructor'])

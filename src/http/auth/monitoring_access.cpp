@@ -38,6 +38,14 @@ Task<Outcome<void>> require_monitoring_access(Call& call) {
   co_return monitoring_denied();
 }
 
+Task<Outcome<Json>> require_state(Call& call) {
+  Json state = co_await call.services.state.newest();
+  if (state.contains("hidden")) co_return monitoring_denied();
+  if (state["nodes"].empty())
+    co_return reject(503, 50302, "the list of nodes is not available: try again later");
+  co_return Outcome<Json>(std::in_place, std::move(state));
+}
+
 std::unexpected<ApiError> monitoring_denied() {
   return reject(403, 40301,
                 "this request requires the Describe permission on the cluster. Grant it with: esctl acl "

@@ -12,6 +12,8 @@ namespace esc::http {
 // Checks the same permission as may_watch(), but returns an error if the caller lacks it. The broker then
 // records the denial. Use this function for requests that cannot be served without the permission.
 [[nodiscard]] Task<Outcome<void>> require_monitoring_access(Call& call);
+// Returns the cluster state. Fails if the caller may not see it, or if it lists no nodes.
+[[nodiscard]] Task<Outcome<Json>> require_state(Call& call);
 // Returns the error for a denied request. Its message explains how to grant the permission.
 [[nodiscard]] std::unexpected<ApiError> monitoring_denied();
 

@@ -70,6 +70,9 @@ Task<void> add_cluster(Call& call, std::vector<monitor::AttentionItem>& needs) {
     needs.push_back(monitor::from_health(sentence, monitor::Severity::bad));
   for (const std::string& sentence : health.degraded)
     needs.push_back(monitor::from_health(sentence, monitor::Severity::warn));
+  const client::LatencyBudgets latency = co_await call.services.state.latency_budgets();
+  for (const client::LatencyBudget& budget : latency.budgets)
+    add_need(needs, monitor::evaluate_budget(budget));
   const monitor::Survey& survey = call.services.shared_services.survey;
   if (survey.history() == nullptr) co_return;
   for (const std::int32_t node : survey.nodes()) {

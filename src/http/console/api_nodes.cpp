@@ -94,12 +94,10 @@ void add_node_details(Json& json, const wire::NodeStatusResponse& status, const 
 Task<HandlerResult> node_page(Call& call) {
   const auto id = index_of(call.parts[0], "node");
   if (!id) co_return std::unexpected(id.error());
-  const Json state = co_await call.services.state.newest();
-  if (state.contains("hidden")) co_return monitoring_denied();
-  if (state["nodes"].empty())
-    co_return reject(503, 50302, "the list of nodes is not available: try again later");
+  const auto state = co_await require_state(call);
+  if (!state) co_return std::unexpected(state.error());
   Json json;
-  for (const Json& node : state["nodes"]) {
+  for (const Json& node : state->at("nodes")) {
     if (node["id"] == *id) json = node;
   }
   if (json.is_null()) co_return reject(404, 40403, fmt::format("there is no node {}", *id));

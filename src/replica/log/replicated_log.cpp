@@ -96,6 +96,12 @@ std::expected<FrameRing::Allocation, Errc> ReplicatedLog::allocate_on_heap(std::
 void ReplicatedLog::note_opened() {
   open_since_ = context_.now;
   open_events_ = 0;
+  ring_.open_frame().opened = context_.env.clock.now();
+}
+
+void ReplicatedLog::note_time(IndexTimes& times, const Frame& frame, Nanos time) {
+  if (core_->is_leader() && frame.term == core_->term())
+    times.reach(frame.last_index, time, core_->commit_index());
 }
 
 Index ReplicatedLog::finish(const FrameRing::Allocation& allocation, logfmt::EntryKind kind,
@@ -146,6 +152,8 @@ bool ReplicatedLog::seal() {
   ESC_ASSERT(ring_.entry(frame.first_serial).index == frame.first_index);
   ESC_ASSERT(effects_.mark.has_value());
   frame.mark = *effects_.mark;
+  note_time(timing_.opened, frame, frame.opened);
+  note_time(timing_.sealed, frame, context_.env.clock.exact());
   set_payload_crc(frame);
   handle_effects();
   return true;
@@ -195,6 +203,7 @@ std::uint32_t ReplicatedLog::submit(Nanos now) {
     frame->done = &ReplicatedLog::on_frame_written;
     frame->context = this;
     set_payload_crc(*frame);
+    note_time(timing_.submitted, *frame, now);
     wal_->write(*frame);
     if (context_.is_injected(InjectedBug::frame_durable_when_submitted)) {
       core_->persisted(frame->mark, effects_);
@@ -243,6 +252,9 @@ void ReplicatedLog::on_frame_written(wal::FrameWrite& write, Errc code) {
     return;
   }
   frame.state = FrameState::durable;
+  const Nanos now = log.context_.env.clock.now();
+  log.note_time(log.timing_.durable, frame, now);
+  log.timing_.last_write = now - frame.opened;
   log.core_->persisted(frame.mark, log.effects_);
   log.handle_effects();
 }

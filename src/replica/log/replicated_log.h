@@ -21,6 +21,7 @@
 #include "esc/raft/core.h"
 #include "esc/replica/frame_ring.h"
 #include "esc/wal/log.h"
+#include "frame_timing.h"
 
 namespace esc::replica {
 
@@ -50,6 +51,7 @@ class ReplicatedLog {
   [[nodiscard]] const raft::Core& core() const { return *core_; }
   [[nodiscard]] const wal::Log& wal() const { return *wal_; }
   [[nodiscard]] Term term() const { return core_->term(); }
+  [[nodiscard]] const FrameTiming& timing() const { return timing_; }
 
   // --- appending on the leader ---
 
@@ -155,6 +157,7 @@ class ReplicatedLog {
   Index fill(const FrameRing::Allocation& allocation, logfmt::EntryKind kind, PartitionId partition,
              std::uint32_t body_bytes, Index index);
   void note_opened();
+  void note_time(IndexTimes& times, const Frame& frame, Nanos time);
   [[nodiscard]] bool has_room_beside(std::uint64_t bytes, std::uint32_t count) const;
   [[nodiscard]] bool has_bytes_for(std::uint64_t bytes) const;
   [[nodiscard]] bool is_stuck() const;
@@ -194,6 +197,7 @@ class ReplicatedLog {
   std::optional<PendingHardState> hard_state_waiting_;
   raft::WriteMark reset_mark_;
   bool resetting_ = false;
+  FrameTiming timing_;
 };
 
 }  // namespace esc::replica

@@ -35,7 +35,11 @@ void ReplicatedLog::tick(Nanos now) {
 void ReplicatedLog::receive(const raft::Message& message, ByteView payload) {
   tick(context_.env.clock.now());
   core_->message(message, effects_);
+  const auto* const reply = std::get_if<raft::AppendReply>(&message.payload);
+  timing_.follower = message.from;
+  timing_.follower_write = reply == nullptr ? 0 : Nanos{reply->write_us} * kMicrosecond;
   handle_effects(payload);
+  timing_.follower = NodeId(0);
 }
 
 void ReplicatedLog::peer_connected(NodeId peer) {
@@ -105,6 +109,7 @@ void ReplicatedLog::handle_effects(ByteView received) {
       effects_.reads.empty() ? std::nullopt : std::optional(effects_.reads[0]);
   effects_.clear();
 
+  if (leadership) timing_.clear();
   // Waiters must receive not_leader before another leader's entries commit.
   if (leadership) owner_.on_leadership(*leadership);
   if (hard_state) save_hard_state({*hard_state, *mark});
@@ -152,6 +157,7 @@ void ReplicatedLog::write_own(const raft::LogWrite& write, const raft::WriteMark
   fill(allocation, kind, PartitionId(0), bytes, write.first);
   Frame& frame = ring_.open_frame();
   ring_.seal();
+  frame.opened = context_.env.clock.now();
   frame.proposed = true;
   frame.mark = mark;
   frame.term = write.term;

@@ -71,6 +71,7 @@ std::uint32_t PeerSender::flush(peer::Links& links, const FrameRing& ring, wal::
   pieces_.clear();
   bytes_ = 0;
   pinned_frame_ = UINT64_MAX;
+  sent_at_ = now;
   // Send the member status first, because the peer ignores Raft messages until it has that.
   const bool introduces = service_slot_ == Slot::waiting && service_.kind == kMemberStatus;
   if (introduces) add_service();
@@ -83,7 +84,6 @@ std::uint32_t PeerSender::flush(peer::Links& links, const FrameRing& ring, wal::
   if (service_slot_ == Slot::waiting && !outgoing_.full() && !pieces_.full()) add_service();
   if (outgoing_.empty()) return 0;
   in_flight_ = true;
-  sent_at_ = now;
   links.send(peer_, std::span<const peer::Outgoing>(outgoing_.begin(), outgoing_.size()));
   return static_cast<std::uint32_t>(outgoing_.size());
 }
@@ -169,6 +169,7 @@ raft::Message PeerSender::take_entries(std::uint32_t count, std::uint64_t bytes)
   auto& part_append = std::get<raft::AppendEntries>(part.payload);
   part_append.count = count;
   part_append.bytes = bytes;
+  sent_times_.reach(append.prev_index + count, sent_at_, append.commit);
   if (count == append.count) {
     appends_.pop();
   } else {

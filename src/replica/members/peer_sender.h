@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "../log/frame_timing.h"
 #include "esc/base/fixed_vector.h"
 #include "esc/peer/links.h"
 #include "esc/replica/frame_ring.h"
@@ -40,6 +41,7 @@ class PeerSender {
   void forget_entries() {
     appends_.clear();
     long_ = {};
+    sent_times_.clear();
   }
   void link_up(std::uint32_t message_bytes_max);
   void link_down();
@@ -58,6 +60,7 @@ class PeerSender {
     return std::min(in_flight_ ? pinned_frame_ : UINT64_MAX, long_.frame);
   }
   [[nodiscard]] Nanos sent_at() const { return sent_at_; }
+  [[nodiscard]] const IndexTimes& sent_times() const { return sent_times_; }
   // Returns and clears the error of the last WAL read. The string is empty if there was none.
   [[nodiscard]] std::string take_read_error() { return std::exchange(read_error_, {}); }
   // Returns true if the last read error was a checksum failure.
@@ -110,6 +113,7 @@ class PeerSender {
   bool in_flight_ = false;
   std::uint64_t pinned_frame_ = UINT64_MAX;
   Nanos sent_at_ = 0;
+  IndexTimes sent_times_;
 
   Long long_;
   std::array<std::byte, PartHeader::kBytes> part_header_{};

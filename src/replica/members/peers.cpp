@@ -227,13 +227,16 @@ raft::Window Peers::window() {
   return current;
 }
 
-// Adds the receive window if the message is a reply to the leader.
+// Adds the receive window and the write time if the message is a reply to the leader.
 raft::Message Peers::with_window(raft::Message message) {
   if (parts_.context.level < kLevelOfWindows || message.to != parts_.log.core().leader()) return message;
   const auto add_to = [this](auto* reply) {
     if (reply != nullptr) frees_room_ = reply->window.emplace(window()).freeing;
   };
-  add_to(std::get_if<raft::AppendReply>(&message.payload));
+  auto* const append_reply = std::get_if<raft::AppendReply>(&message.payload);
+  if (append_reply != nullptr)
+    append_reply->write_us = static_cast<std::uint32_t>(parts_.log.timing().last_write / kMicrosecond);
+  add_to(append_reply);
   add_to(std::get_if<raft::HeartbeatReply>(&message.payload));
   return message;
 }
@@ -254,6 +257,11 @@ PeerSender* Peers::sender(NodeId peer) {
     if (candidate->peer() == peer) return candidate.get();
   }
   return nullptr;
+}
+
+Nanos Peers::sent_at(NodeId to, Index index) {
+  const PeerSender* const link = sender(to);
+  return link == nullptr ? 0 : link->sent_times().time_of(index);
 }
 
 void Peers::forget_entries() {

@@ -67,6 +67,8 @@ class Peers final : private peer::LinkHandler {
   // Returns the number of the oldest FrameRing frame that is being sent to a peer, or UINT64_MAX if there is
   // none.
   [[nodiscard]] std::uint64_t pinned_frame() const;
+  // Returns when the uncommitted entry was first sent to the node, or 0.
+  [[nodiscard]] Nanos sent_at(NodeId to, Index index);
   // Returns the maximum payload size of a message to the node.
   [[nodiscard]] std::uint32_t message_bytes_max(NodeId to) const;
 

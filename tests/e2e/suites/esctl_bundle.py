@@ -19,7 +19,7 @@ from .groups import Member
 from .secure import make_certificate
 
 BUNDLE = ("debug", "bundle")
-RECENT_FILES = {"server.log", "metrics.txt", "history.json", "clients.json"}  # release 0.3.0 supplies none of them
+RECENT_FILES = {"server.log", "metrics.txt", "history.json", "clients.json", "slow-requests.json"}  # release 0.3.0 supplies none of them
 
 
 def extract(bundle: bytes) -> dict[str, Any]:
@@ -116,7 +116,7 @@ def a_bundle_has_metadata_but_no_secrets_or_records(context: Context) -> None:
         for form in (secret, secret.encode().hex(), base64.b64encode(secret.encode()).decode()):
             check(form not in text, f"the bundle contains {form}")
 
-    check_equal(missing(collect(ann), 1, "permission denied"), RECENT_FILES - {"clients.json"}, "the files for administrators")
+    check_equal(missing(collect(ann), 1, "permission denied"), RECENT_FILES - {"clients.json", "slow-requests.json"}, "the files for administrators")
     local("config", "set", "kafka.authorization=on", *socket)
     denied = collect(ann)
     check(missing(denied, 1, "permission denied") > RECENT_FILES and "node-1/topics.json" in denied, denied["manifest.json"])

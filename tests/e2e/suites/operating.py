@@ -96,7 +96,7 @@ def the_doctor_tells_a_fit_machine_from_one_that_is_not(context: Context) -> Non
     findings = {finding["subject"]: finding for finding in json.loads(out)}
     check(code in (0, 10), f"{code}: {out}{errors}")
     check_equal(code == 10, any(f["grade"] == "risk" for f in findings.values()), "exit code and findings")
-    check({"kernel", "io_uring", "data_dir", "open files", "locked memory", "memory", "clock", "CPUs"} <= set(findings), out)
+    check({"kernel", "io_uring", "data_dir", "open files", "locked memory", "memory", "clock", "CPUs", "interrupts"} <= set(findings), out)
     check(all(f["fix"] for f in findings.values() if f["grade"] != "good"), f"a fix for everything: {out}")
     check(not os.path.exists(data), "it has made the data directory")
     code, out, _ = run_to_end(context.escd, "doctor", "--data", "/proc/version")

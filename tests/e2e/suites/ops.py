@@ -84,7 +84,7 @@ def every_metric_is_documented_and_every_documented_one_is_served(context):
     cluster = Cluster(context, tuning="[admin]\nlisten = '127.0.0.1:0'\n" + STEADY +
                       "[tuning.consumer_groups]\ninitial_rebalance_delay_ms = 0\n").start()
     ports = [admin_port(node) for node in cluster.nodes]
-    cluster.create_topic("load", PARTITIONS, {"dedup.window.ms": "3600000"})
+    cluster.create_topic("load", PARTITIONS, {"dedup.window.ms": "3600000", "produce.latency.budget.ms": "5"})
     cluster.balance()  # a later leader transfer would count a batch twice
     before = total(map(scrape, ports), "esc_produced_records_total")
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True,

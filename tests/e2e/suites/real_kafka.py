@@ -37,7 +37,7 @@ MEANT = {
     "Changing users without authorization enabled": r"AlterUserScramCredentials: .* escd 31",
     "SASL authentication": r"SaslHandshake: usual ",
     "DescribeCluster for controllers": r"DescribeCluster: its controllers ",
-    "Additional topic settings": r".*configs\[dedup\.",
+    "Additional topic settings": r".*configs\[(dedup\.|produce\.latency\.)",
     "Topic defaults": r".*configs\[(segment.bytes|max.message.bytes|min.insync.replicas)\]\.(value|source): .* escd (\"67108864\"|\"1048576\"|5)",
     "Read-only topic settings": r".*configs\[(remote.storage|unclean.leader).*read_only: .* escd true",
     "Broker settings": r"DescribeConfigs: of a node .*(read_only|log.retention.ms)",

@@ -17,7 +17,7 @@ from suites.logins import ADMIN, JSON_EVENTS, change, esctl, holds_everywhere, p
 HERE, DENIED, ELSEWHERE = "127.0.0.1", "127.0.0.2", "127.0.0.3"
 HIDDEN_LAG, SHOWN_LAG = 7919, 4
 # These numbers derive from the records of the hidden topic. Durations can have any value.
-HIDDEN_COUNT = re.compile(r'(?<!_ms")[:,\[]79(19|2\d)(\.0)?[,}\]]')
+HIDDEN_COUNT = re.compile(r'(?<!_[mu]s")[:,\[]79(19|2\d)(\.0)?[,}\]]')
 
 
 class Client(Web):
@@ -76,7 +76,7 @@ STARS = {"topics": "$topic", "offsets": "$topic", "lags": "$topic", "assignments
 PARTITION = {"topic": "$topic", "partition": 0}
 NEW_ACL = acl("$user", "READ", "TOPIC", "$topic")
 # The queries and bodies of routes, by a pattern for "METHOD path".
-QUERIES = {"/api/proxy": ["page=http://localhost/"],
+QUERIES = {"/api/proxy": ["page=http://localhost/"], "/api/slow-requests": ["", "topic=$topic"],
            "/api/history": ["", "minutes=10&top_groups=5", "minutes=10&group=$group", "topic=$topic", "group=$group"],
            "/api/groups": ["", "topic=$topic", "sort=-lag_events", "filter=$group"], "/api/topics": ["", "sort=-bytes", "filter=$topic"],
            "/stream/records": ["topic=$topic&from=earliest&until=end"], "/stream/search": ["topic=$topic"],

@@ -25,6 +25,7 @@ from suites.console_logins import CONSOLE
 from suites.current_clients import CONSUMER_GROUP_HEARTBEAT
 from suites.dedup import WINDOW, numbers_of, produce_events, stock_producer
 from suites.esctl_bundle import RECENT_FILES, collect, missing
+from suites.flight_causes import add_60000_producer_states, report
 from suites.groups import Member, committed
 from suites.more_groups import all_serve, restart
 from suites.producers import IDEMPOTENT
@@ -521,6 +522,45 @@ def a_debug_bundle_has_the_status_and_settings_of_earlier_releases(context: Cont
         check(files["node-1/status.json"]["groups"] and files["node-1/settings.json"] and files["node-1/end-offsets.json"], version)
         check(SECRET not in repr(files), f"the bundle of {version} contains the cluster secret")
         cluster[1].kill()
+
+
+@test(timeout=300)
+def an_earlier_release_has_no_slow_requests_and_prevents_latency_budgets(context: Context) -> None:
+    cluster = start_with(context, released("0.3.0"))
+    cluster.create_topic("orders", 1)
+    tool = Esctl(context, "-b", cluster[1].bootstrap)
+    tool.fails(FAILED, "earlier release", "cluster", "slow", "--since", "1h")
+    for node in cluster.nodes:
+        node.binary = context.escd
+        restart(node)
+        older = [each.number for each in cluster.nodes[node.number:]]
+        eventually(lambda older=older: [each["node"] for each in tool.json("cluster", "slow", "--since", "1h")["missing"]
+                                        if "earlier release" in each["reason"]] == older, what=f"nodes {older} are missing")
+    cluster.settle()
+    for command in (("config", "set"), ("topic", "alter", "orders", "--set"), ("topic", "create", "new", "-c")):
+        tool.fails(FAILED, "needs feature level 4", *command, "produce.latency.budget.ms=5")
+
+
+@test(timeout=240)
+def the_flight_recorder_names_a_checkpoint_with_60000_producer_states(context: Context) -> None:
+    """Until the upgrade is finalized, each checkpoint writes all states."""
+    server = context.server()
+    options = ("--profile", "ci", "--cores", "1", "--set", "tuning.checkpoint.interval_ms=200")
+    server.binary = str(released("0.3.0") / "escd")
+    server.start(*options).stop()
+    server.binary = context.escd
+    with server.start(*options).connect(60) as client:
+        client.create_topic("t")
+        client.create_topic("other", 100)
+        eventually(lambda: client.produce("other", 99, batch_of([b"first"]))["error_code"] == 0)
+        add_60000_producer_states(client)
+
+        def sentences() -> list[str]:
+            for _ in range(2000):
+                check_equal(client.produce("t", 0, batch_of([b"x"]))["error_code"], 0, "produce")
+            found = [cause["sentence"] for cause in report(context, server)["causes"]]
+            return found if any(each.endswith("mostly during a checkpoint") for each in found) else []
+        context.note("; ".join(eventually(sentences, 120)))
 
 
 @test(timeout=300)

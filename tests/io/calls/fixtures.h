@@ -11,6 +11,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "esc/flight/core_recorder.h"
 #include "io/loop_fixture.h"
 #include "io/peer.h"
 #include "seam.h"
@@ -134,6 +135,7 @@ struct NetCallsTest : LoopCallsTest {
     LoopOptions options = small_loop();
     options.zero_copy_bytes_min = 1000;
     options.zero_copy_round_trip_max = 1000 * kSecond;
+    options.recorder = &flight_recorder;
     restart(options);
     port = loop->listen("127.0.0.1", 0, {}, acceptor).value();
     address = "127.0.0.1:" + std::to_string(port);
@@ -200,6 +202,7 @@ struct NetCallsTest : LoopCallsTest {
     expect_closed(events, Errc::closed);
   }
 
+  flight::CoreRecorder flight_recorder;
   Acceptor acceptor;
   std::uint16_t port = 0;
   std::string address;

@@ -200,5 +200,32 @@ TEST_F(NetSendCalls, progress_comes_from_tcp_info_and_is_zero_without_it) {
   }
 }
 
+TEST_F(NetSendCalls, the_delay_of_input_is_measured_only_after_a_gap_between_polls_and_is_never_overstated) {
+  const ConnectionId id = bystander->events.id;
+  stop_clock();
+  for (int polls = 0; polls < 10; ++polls) loop->poll(0);
+  EXPECT_EQ(loop->input_delay(id), 0);
+  EXPECT_EQ(seam.take(), "");
+
+  seam.advance_clock(kSecond);
+  loop->poll(0);
+  seam.advance_clock(20 * kMillisecond);  // this time has passed since the poll, so it does not count
+  seam.replace("clock_getres", [](const Call& call) {
+    call.pointer<timespec>(1)->tv_nsec = 4 * kMillisecond;
+    return 0;
+  });
+  seam.replace("getsockopt", [](const Call& call) {
+    call.pointer<tcp_info>(3)->tcpi_last_data_recv = 500;
+    return 0;
+  });
+  EXPECT_EQ(loop->input_delay(id), (500 - 20 - 4) * kMillisecond);
+  EXPECT_EQ(seam.take(), calls({{"clock_getres", CLOCK_MONOTONIC_COARSE},
+                                {"getsockopt", "socket", IPPROTO_TCP, TCP_INFO}}));
+  for (const int error : kOptionErrors) {
+    seam.fail("getsockopt", error);
+    EXPECT_EQ(loop->input_delay(id), 0);
+  }
+}
+
 }  // namespace
 }  // namespace esc::io::test

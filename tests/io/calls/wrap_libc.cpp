@@ -120,6 +120,7 @@ ESC_WRAP_LIBC(int, ioctl, (int fd, unsigned long what, void* argument), (fd, wha
 ESC_WRAP_LIBC(int, getifaddrs, (ifaddrs** list), (list), "getifaddrs")
 
 ESC_WRAP_LIBC(int, eventfd, (unsigned value, int flags), (value, flags), "eventfd", value, flags)
+ESC_WRAP_LIBC(int, clock_getres, (clockid_t clock, timespec* step), (clock, step), "clock_getres", clock)
 ESC_WRAP_LIBC(int, uname, (utsname* name), (name), "uname")
 ESC_WRAP_LIBC(int, sched_yield, (), (), "sched_yield")
 ESC_WRAP_LIBC(long, syscall, (long number, long a, long b, long c, long d, long e, long f), (number, a, b, c, d, e, f),

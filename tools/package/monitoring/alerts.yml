@@ -87,6 +87,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The p99 produce latency of {{ $labels.cluster }} is over 100 ms"}
+      - alert: EscdNodeOverLatencyBudget
+        expr: esc_latency_budget_requests_over{topic="",window="1h"} / esc_latency_budget_requests > 0.01
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $value | humanizePercentage }} of the last hour's produce requests exceeded the p99 budget of {{ $labels.instance }}"}
+      - alert: EscdTopicOverLatencyBudget
+        expr: sum by (job, cluster, topic) (esc_latency_budget_requests_over{topic!="",window="1h"}) / sum by (job, cluster, topic) (esc_latency_budget_requests{window="1h"}) > 0.01
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $value | humanizePercentage }} of the last hour's produce requests exceeded the p99 budget of topic {{ $labels.topic }} in {{ $labels.cluster }}"}
       - alert: EscdConsumersBehind
         expr: max by (job, cluster, group) (esc_consumer_group_lag_seconds) > 300
         for: 5m
@@ -105,6 +115,11 @@ groups:
         expr: increase(esc_dedup_evicted_ids_total[1h]) > 0
         labels: {severity: warning}
         annotations: {summary: "A deduplication window on {{ $labels.instance }} is full and evicts event ids early, so duplicates may be stored"}
+      - alert: EscdHostTuningDrift
+        expr: esc_host_tuning_drift > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $value }} host settings of {{ $labels.instance }} differ from the tuning plan; run escd tune status"}
       - alert: EscdFewDescriptors
         expr: process_open_fds{job="escd"} / process_max_fds{job="escd"} > 0.8
         labels: {severity: warning}

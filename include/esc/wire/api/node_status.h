@@ -9,6 +9,7 @@
 
 #include "esc/wire/api.h"
 #include "esc/wire/api/describe_clients.h"
+#include "esc/wire/api/latency_sections.h"
 #include "esc/wire/error_code.h"
 #include "esc/wire/field.h"
 #include "esc/wire/types.h"
@@ -28,6 +29,8 @@ namespace status_section {
 inline constexpr std::int32_t kSettings = 1;
 inline constexpr std::int32_t kClients = 2;
 inline constexpr std::int32_t kAbortMarkers = 4;
+inline constexpr std::int32_t kSlowRequests = 64;
+inline constexpr std::int32_t kLatencyBudgets = 128;
 // The response has each of the following sections as a Document.
 inline constexpr std::int32_t kMetrics = 8;     // the text of /metrics
 inline constexpr std::int32_t kHistory = 16;    // JSON
@@ -44,12 +47,14 @@ struct NodeStatusRequest {
   Array<std::int32_t> canary_groups{};
   std::int32_t canary_ms = 0;
   std::int32_t sections = 0;  // bits of status_section; release 0.3.0 ignores this field
+  SlowQuery slow_query{};     // for kSlowRequests
 
   static void describe(auto&, auto&) {}
   static void describe_tagged(auto& field, auto& self) {
     field(0, "canary_groups", self.canary_groups, {.since = 0});
     field(1, "canary_ms", self.canary_ms, {.since = 0});
     field(2, "sections", self.sections, {.since = 0});
+    field(3, "slow_query", self.slow_query, {.since = 0});
   }
 };
 
@@ -311,6 +316,13 @@ struct NodeStatusResponse {
   std::int64_t clients_dropped = 0;                  // the entries that did not fit into `clients`
   Array<AbortMarkers> abort_markers{};               // only the topics that have some
   Array<Document> documents{};
+  Array<LatencyBudget> latency_budgets{};
+  // The following fields belong to kSlowRequests.
+  ErrorCode slow_error = ErrorCode::none;
+  std::int64_t recorded_since_ms = 0;
+  Array<SlowCause> slow_causes{};
+  Array<SlowTimeline> slow_timelines{};
+  Array<String> slow_topics{};  // only existing topics that the client may describe
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
@@ -357,6 +369,12 @@ struct NodeStatusResponse {
     field(32, "clients_dropped", self.clients_dropped, {.since = 0});
     field(33, "abort_markers", self.abort_markers, {.since = 0});
     field(34, "documents", self.documents, {.since = 0});
+    field(35, "latency_budgets", self.latency_budgets, {.since = 0});
+    field(36, "slow_error", self.slow_error, {.since = 0});
+    field(37, "recorded_since_ms", self.recorded_since_ms, {.since = 0});
+    field(38, "slow_causes", self.slow_causes, {.since = 0});
+    field(39, "slow_timelines", self.slow_timelines, {.since = 0});
+    field(40, "slow_topics", self.slow_topics, {.since = 0});
   }
 };
 

@@ -1,9 +1,9 @@
-import { useEffect, useEffectEvent, useRef, useState, type KeyboardEvent } from 'react'
+import { useEffect, useEffectEvent, useRef, useState, type KeyboardEvent, type MouseEvent } from 'react'
 import type uPlot from 'uplot'
 
 import { MISSING, time } from '../lib/format'
 import './charts.css'
-import { latest, marksAt, marksInRange, type History, type Series } from './history'
+import { latest, marksAt, marksInRange, peakNear, type History, type Series } from './history'
 import { COLORS, createPlot } from './plot'
 import { UNITS, type UnitName } from './units'
 
@@ -14,9 +14,11 @@ interface ChartProps {
   series: Series[] // the curves are redrawn when `history` changes
   prominent?: boolean // shows the latest values in large type above the plot
   empty?: string | undefined // the text for a range without values
+  action?: { label: string; run: (from: number, to: number) => void } // runs for the interval of a clicked point
 }
 
 const TOOLTIP_MARKS = 3
+const SNAP_PX = 6
 
 const formatted = (unit: UnitName, value: number | null | undefined) => (typeof value === 'number' ? UNITS[unit].format(value) : MISSING)
 const timeAt = (history: History, index: number) => history.begin + index * history.step_ms
@@ -25,7 +27,7 @@ function Swatch({ index }: { index: number }) {
   return <i className="swatch" style={{ color: `var(--series-${index % COLORS})` }} />
 }
 
-function Tooltip({ unit, history, series, index }: ChartProps & { index: number }) {
+function Tooltip({ unit, history, series, action, index }: ChartProps & { index: number }) {
   const marks = marksAt(history, index)
   return (
     <div className={index < history.points / 2 ? 'tooltip right' : 'tooltip'}>
@@ -41,13 +43,14 @@ function Tooltip({ unit, history, series, index }: ChartProps & { index: number 
         <p key={number}>{text}</p>
       ))}
       {marks.length > TOOLTIP_MARKS && <p>and {marks.length - TOOLTIP_MARKS} more</p>}
+      {action && <p className="action">Click or press Enter to {action.label}</p>}
     </div>
   )
 }
 
 // The plot has the slider role, so the arrow keys move its cursor and screen readers announce the values.
 function Plot(props: ChartProps & { hidden: string[] }) {
-  const { title, unit, history, series, hidden } = props
+  const { title, unit, history, series, action, hidden } = props
   const element = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>(null)
   const [cursor, setCursor] = useState<number>()
@@ -65,7 +68,19 @@ function Plot(props: ChartProps & { hidden: string[] }) {
 
   const last = history.points - 1
   const index = Math.min(cursor ?? last, last)
-  const moveCursor = (event: KeyboardEvent) => {
+  const activate = (point: number) => action?.run(timeAt(history, point), timeAt(history, point + 1))
+  // A spike can be one pixel wide, so a click selects the highest value nearby.
+  const click = ({ clientX }: MouseEvent) => {
+    if (!plot.current) return
+    const { left, width } = plot.current.over.getBoundingClientRect()
+    const visible = series.filter(({ label }) => !hidden.includes(label))
+    activate(peakNear(visible, plot.current.posToIdx(clientX - left), Math.floor((SNAP_PX * last) / width)))
+  }
+  const pressKey = (event: KeyboardEvent) => {
+    if (action && event.key === 'Enter') {
+      event.preventDefault()
+      activate(index)
+    }
     const target = { ArrowLeft: index - 1, ArrowRight: index + 1, PageDown: index - 10, PageUp: index + 10, Home: 0, End: last }[event.key]
     if (target === undefined) return
     event.preventDefault()
@@ -76,7 +91,7 @@ function Plot(props: ChartProps & { hidden: string[] }) {
   const readings = series.map(({ label, values }) => `${label} ${formatted(unit, values?.[index])}`)
   return (
     <div
-      className="plot"
+      className={action ? 'plot clickable' : 'plot'}
       role="slider"
       tabIndex={0}
       aria-label={title}
@@ -84,7 +99,9 @@ function Plot(props: ChartProps & { hidden: string[] }) {
       aria-valuemax={last}
       aria-valuenow={index}
       aria-valuetext={[time(timeAt(history, index)), ...readings, ...marksAt(history, index).map(({ text }) => text)].join(', ')}
-      onKeyDown={moveCursor}
+      aria-description={action && `Press Enter to ${action.label}`}
+      onClick={click}
+      onKeyDown={pressKey}
       onBlur={() => plot.current?.setCursor({ left: -10, top: -10 })}
     >
       <div ref={element} />

@@ -67,6 +67,13 @@ export function latest(values: Values | undefined): number | null {
   return values?.at(-1) ?? values?.at(-2) ?? null
 }
 
+// Returns the index of the highest value that is at most `reach` points from `index`. The nearest of equal values wins.
+export function peakNear(series: Series[], index: number, reach: number): number {
+  const height = (at: number) => Math.max(...series.map(({ values }) => values?.[at] ?? -Infinity))
+  const candidates = Array.from({ length: reach }, (_, distance) => [index - distance - 1, index + distance + 1]).flat()
+  return candidates.reduce((best, at) => (height(at) > height(best) ? at : best), index)
+}
+
 export function perNode(history: History, name: string): Series[] {
   return (history.nodes ?? []).map(({ id, series }) => ({ label: `Node ${id}`, values: series[name] }))
 }

@@ -1,6 +1,8 @@
 import { Chart } from '../charts/Chart'
 import { useHistory, type History } from '../charts/history'
 import type { NodeState } from '../cluster/api'
+import { LatencyBudget } from '../latency/LatencyBudget'
+import { SlowRequests } from '../latency/SlowRequests'
 import { bytes } from '../lib/format'
 import { Panel } from '../ui/Panel'
 import { Loaded } from '../ui/States'
@@ -28,6 +30,8 @@ function Charts({ node, history }: { node: NodeState; history: History }) {
         <Chart title="Connections" unit="count" {...chartOf(data, { connections: 'open' })} />
         <TrafficCharts {...data} />
       </div>
+      <SlowRequests node={node.id} />
+      <LatencyBudget node={node.id} />
       <div className="grid node-charts">
         <Chart title="Disk space" unit="bytes" {...chartOf(data, { disk_used_bytes: 'used', disk_free_bytes: 'free' })} />
         <Chart title="Replication lag" unit="ms" {...chartOf(data, { behind_ms: 'behind the leaders' })} />

@@ -4,6 +4,8 @@ import { RangePicker } from '../charts/RangePicker'
 import type { ClusterState, RaftGroup } from '../cluster/api'
 import { useConnection } from '../cluster/context'
 import { WithState } from '../cluster/WithState'
+import { SHOW_REQUESTS } from '../latency/selection'
+import { SlowRequests } from '../latency/SlowRequests'
 import { count, duration } from '../lib/format'
 import { Command, CommandMenu } from '../ui/Command'
 import { PageHeader, SectionHeader } from '../ui/Page'
@@ -29,7 +31,7 @@ function NodeCharts({ history }: { history: History }) {
       <Chart title="Memory" unit="bytes" history={history} series={perNode(history, 'memory_bytes')} />
       <Chart title="Free disk space" unit="bytes" history={history} series={perNode(history, 'disk_free_bytes')} />
       <Chart title="Record throughput" unit="rate" history={history} series={perNode(history, 'events_per_second')} />
-      <Chart title="Produce latency, p99" unit="ms" history={history} series={perNode(history, 'p99_ms')} />
+      <Chart title="Produce latency, p99" unit="ms" action={SHOW_REQUESTS} history={history} series={perNode(history, 'p99_ms')} />
       <Chart title="Replication lag" unit="ms" history={history} series={perNode(history, 'behind_ms')} />
     </div>
   )
@@ -46,6 +48,7 @@ function Nodes({ state }: { state: ClusterState }) {
         <RangePicker />
       </SectionHeader>
       <Loaded resource={history}>{(value) => <NodeCharts history={value} />}</Loaded>
+      <SlowRequests />
       <div className="grid">
         <Panel title="Raft groups">
           <Table label="Raft groups" columns={raftColumns} rows={state.groups} rowKey={({ group }) => group} empty="No node is reachable." />

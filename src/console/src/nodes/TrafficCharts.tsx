@@ -1,6 +1,7 @@
 import { Chart } from '../charts/Chart'
 import type { History } from '../charts/history'
 import type { Load } from '../cluster/api'
+import { SHOW_REQUESTS } from '../latency/selection'
 
 // The measurements of the cluster or of one node.
 export interface Measurements {
@@ -25,7 +26,7 @@ export function TrafficCharts(data: Measurements) {
     <>
       <Chart title="Record throughput" unit="rate" {...chartOf(data, { events_per_second: 'produced' })} />
       <Chart title="Byte throughput" unit="byteRate" {...chartOf(data, { bytes_in_per_second: 'in', bytes_out_per_second: 'out' })} />
-      <Chart title="Produce latency" unit="ms" {...chartOf(data, { p99_ms: 'p99', p50_ms: 'p50' }, 'No produce requests in this time range')} />
+      <Chart title="Produce latency" unit="ms" action={SHOW_REQUESTS} {...chartOf(data, { p99_ms: 'p99', p50_ms: 'p50' }, 'No produce requests in this time range')} />
     </>
   )
 }

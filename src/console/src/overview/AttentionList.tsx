@@ -46,6 +46,7 @@ function Entry({ tone, text, toggle, actions, children }: EntryProps) {
 }
 
 function ProblemLink({ kind, group, node, topic }: Problem) {
+  if (kind === 'latency_budget') return <a href={linkWith({ range: '1h' }, ...(topic ? ['topics', topic, 'metrics'] : ['nodes', node ?? '']))}>View slow requests</a>
   if (topic !== undefined) return <a href={link('topics', topic, 'transactions')}>View transaction</a>
   if (group !== undefined) return <a href={link('groups', group)}>View consumer group</a>
   if (kind === 'disk_fills') return <a href={linkWith({ sort: '-bytes_per_day' }, 'topics')}>View topic growth</a>
@@ -84,7 +85,7 @@ function Problems({ items }: { items: Problem[] }) {
       </>
     )
     return (
-      <Entry key={item.group ?? item.node ?? item.transactional_id ?? index} tone={item.level} text={item.sentence} toggle="Next steps" actions={actions}>
+      <Entry key={`${item.kind} ${String(item.group ?? item.node ?? item.transactional_id ?? item.topic ?? index)}`} tone={item.level} text={item.kind === 'latency_budget' ? item.sentence.replace(' %', '\u00a0%') : item.sentence} toggle="Next steps" actions={actions}>
         <NextSteps {...item} />
       </Entry>
     )

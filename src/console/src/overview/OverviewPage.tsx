@@ -3,6 +3,7 @@ import { RangePicker } from '../charts/RangePicker'
 import type { ClusterState } from '../cluster/api'
 import { useCluster, useConnection } from '../cluster/context'
 import { WithState } from '../cluster/WithState'
+import { SlowRequests } from '../latency/SlowRequests'
 import { usePolled } from '../lib/hooks'
 import { ClusterLog } from '../nodes/ClusterLog'
 import { NodeSummaryTable } from '../nodes/NodeTable'
@@ -37,6 +38,7 @@ function Dashboard({ state }: { state: ClusterState }) {
         <div className="stack">
           <FirstRecord isEmpty={state.level === 'ok' && topics.value !== undefined && hasNoRecords(topics.value)} />
           <Loaded resource={history}>{(value) => <KeyCharts history={value} recent={recent.error && !stale ? undefined : recent.value} state={state} />}</Loaded>
+          <SlowRequests compact />
           <Panel>
             <NodeSummaryTable nodes={state.nodes} />
           </Panel>

@@ -8,7 +8,7 @@ export interface Problem {
   lag_events?: number
   node?: number
   transactional_id?: string
-  topic?: string // the topic with the open transaction
+  topic?: string // the topic with the open transaction or the latency budget
   topics?: TopicLag[] // the topics on which the consumer group lags
 }
 

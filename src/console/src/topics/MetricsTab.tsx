@@ -1,10 +1,14 @@
 import { Chart } from '../charts/Chart'
 import { useHistory } from '../charts/history'
 import { RangePicker } from '../charts/RangePicker'
+import { useConnection } from '../cluster/context'
+import { LatencyBudget } from '../latency/LatencyBudget'
+import { SlowRequests } from '../latency/SlowRequests'
 import { SectionHeader } from '../ui/Page'
 import { Loaded } from '../ui/States'
 
 export function MetricsTab({ topic }: { topic: string }) {
+  const { state } = useConnection()
   return (
     <>
       <SectionHeader title="Throughput and size">
@@ -18,6 +22,12 @@ export function MetricsTab({ topic }: { topic: string }) {
           </div>
         )}
       </Loaded>
+      {state && !state.hidden && (
+        <>
+          <SlowRequests topic={topic} />
+          <LatencyBudget topic={topic} />
+        </>
+      )}
     </>
   )
 }

@@ -10,6 +10,7 @@ const EXPECTED = { ms: 'a duration such as 7d, 12h or 90min', bytes: 'a size suc
 
 function exactText({ special_values: special, unit }: Setting, value: string): string | undefined {
   if (Object.hasOwn(special, value)) return special[value]
+  if (unit === 'ms' && /^\d*\.\d+$/.test(value)) return `${value} ms`
   return unit && INTEGER.test(value) ? exactQuantity(Number(value), unit) : undefined
 }
 
@@ -35,7 +36,10 @@ export function parseValue(setting: Setting, input: string): { value?: string; e
   const special = Object.entries(setting.special_values)
   const match = special.find(([, words]) => words.toLowerCase() === text.toLowerCase())
   if (match) return { value: match[0] }
-  if (type === 'number' && !Number.isFinite(Number(text))) return { error: 'Enter a number such as 0.5.' }
+  if (type === 'number') {
+    const number = unit === 'ms' ? text.replace(/(\d) *ms$/, '$1') : text
+    return Number.isFinite(Number(number)) ? { value: number } : { error: `Enter a number${unit === 'ms' ? ' of milliseconds' : ''} such as 0.5.` }
+  }
   if (type !== 'integer') return { value: text }
   const plain = withoutSeparators(text)
   const digits = parseSetting(name, plain)

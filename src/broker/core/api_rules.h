@@ -1,0 +1,41 @@
+// Describes how the broker treats the requests of each API. The rows are in api/api_table.cpp.
+#pragma once
+
+#include <array>
+#include <optional>
+
+#include "../settings/quota_keys.h"
+#include "esc/auth/acl.h"
+#include "esc/base/feature_level.h"
+#include "esc/broker/request.h"
+#include "esc/wire/api.h"
+
+namespace esc::broker {
+
+// The permission on the cluster resource that a client needs before the handler runs.
+struct ClusterAcl {
+  auth::Operation operation = auth::Operation::any;
+  Handler deny = nullptr;  // responds to a client without the permission; null if none is needed
+};
+
+struct ApiRules {
+  wire::ApiKey key{};
+  Handler handler = nullptr;
+  ClusterAcl acl{};
+  FeatureLevel since = kFeatureLevelFirst;  // the lowest feature level at which ApiVersions lists the API
+  // True if ApiVersions also lists the API while the catalog is out of date. Clients cache that response, and
+  // a node that just started with an empty disk may later be their transaction coordinator.
+  bool advertised_early = false;
+  bool before_authentication = false;  // unauthenticated clients may use the API
+  bool needs_current_catalog = true;   // requests wait while the catalog is out of date (catalog_waiters.h)
+  bool is_lookup = false;              // the API is read-only, and every node gives the same response
+  std::optional<QuotaKind> quota{};    // the quota that throttles the API in addition to request time
+};
+
+extern const std::array<ApiRules, wire::kApis.size()> kApiRules;
+
+[[nodiscard]] inline const ApiRules& api_rules(const wire::Request& header) {
+  return kApiRules[static_cast<std::size_t>(header.api - wire::kApis.data())];
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,1 @@
+test_sources = files('analysis_test.cpp', 'core_recorder_test.cpp', 'recorder_test.cpp', 'report_test.cpp')
