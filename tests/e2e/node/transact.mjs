@@ -11,7 +11,8 @@ let ended = 0
 
 function show(partition, value) {
   console.log(`${partition} ${value}`)
-  if (value === 'last' && ++ended === 3) process.exit(0)
+  // Node.js queues the output that a full pipe does not take, and process.exit() discards that queue.
+  if (value === 'last' && ++ended === 3) process.stdout.write('', () => process.exit(0))
 }
 
 async function withKafkajs() {
