@@ -1,6 +1,7 @@
 #include "sampler.h"
 
 #include <algorithm>
+#include <fstream>
 
 #include "analysis.h"
 
@@ -47,8 +48,8 @@ void Sampler::sample(Nanos now, Nanos overslept) {
 
 // Steal time that is found after a pause is taken as the cause of the pause.
 void Sampler::sample_steal(Nanos now, Nanos pause) {
-  proc_stat_.clear();
-  steal_.update(proc_stat_.seekg(0));
+  std::ifstream stat("/proc/stat");
+  steal_.update(stat);
   const Nanos begin = pause > 0 ? now - pause : steal_sampled_at_;
   steal_sampled_at_ = now;
   for (std::size_t id = 0; id < cores_.size(); ++id)

@@ -4,7 +4,6 @@
 // Threading: the recorder's mutex guards it.
 #pragma once
 
-#include <fstream>
 #include <vector>
 
 #include "core_activity.h"
@@ -36,7 +35,6 @@ class Sampler {
   NodeId node_;
   std::vector<Core> cores_;
   std::vector<CoreActivity> activities_;
-  std::ifstream proc_stat_{"/proc/stat"};
   StealTimes steal_;
   Nanos sampled_at_ = 0;
   Nanos steal_sampled_at_ = 0;
