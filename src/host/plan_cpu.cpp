@@ -76,7 +76,8 @@ void plan_kernel_parameters(PlanBuilder& plan) {
       ((!isolated.empty() && isolated != isolcpus) || (!tickless.empty() && tickless != nohz_full)))
     return plan.remark(name, SettingState::skipped,
                        "the kernel command line already has another isolcpus or nohz_full");
-  if (isolated.empty() && !cpus.contains_all(plan.target.plan.data_cpus))
+  const std::string other = file_with_other_isolation(plan.machine);
+  if (isolated.empty() && other.empty() && !cpus.contains_all(plan.target.plan.data_cpus))
     plan.remark("placement after isolation", SettingState::info,
                 fmt::format("the kernel parameters move fixed interrupts off CPU {}, so the data cores would "
                             "then run there instead of on CPU {}",
@@ -93,7 +94,7 @@ void plan_kernel_parameters(PlanBuilder& plan) {
         name, SettingState::unavailable,
         "this machine has no update-grub; add " + parameters + " in its boot loader, and reboot");
   }
-  if (const std::string other = file_with_other_isolation(plan.machine); !other.empty())
+  if (!other.empty())
     return plan.remark(name, SettingState::skipped, other + " already sets isolcpus or nohz_full");
   Setting& setting =
       plan.add(name, file, exactly("GRUB_CMDLINE_LINUX=\"$GRUB_CMDLINE_LINUX " + parameters + "\""),

@@ -202,6 +202,10 @@ TEST_F(Tuning, the_plan_says_if_isolation_would_move_the_data_cores) {
   place({});
   EXPECT_TRUE(planned("kernel parameters").note.contains("domain,1-3"));
   EXPECT_TRUE(planned("placement after isolation").note.ends_with("instead of on CPU 0-2"));
+  put("/usr/sbin/update-grub", "");
+  put("/etc/default/grub", "GRUB_CMDLINE_LINUX=\"isolcpus=2\"\n");
+  EXPECT_EQ(planned("kernel parameters").state, SettingState::skipped);
+  EXPECT_EQ(planned("placement after isolation").note, "");
 }
 
 TEST_F(Tuning, a_machine_with_grubby_gets_the_command) {
