@@ -35,9 +35,13 @@ def tasks_in(directory: Path) -> Iterator[tuple[int, str, int, float]]:
             yield int(task.name), name, int(fields.split()[6]), int((task / "schedstat").read_text().split()[0]) / 1e9
 
 
+def threads_named(prefix: str, pid: int) -> dict[int, float]:
+    """Returns the CPU seconds of a process's threads by thread id, for the names that start with the prefix."""
+    return {thread: cpu for thread, name, _, cpu in tasks_in(Path(f"/proc/{pid}/task")) if name.startswith(prefix)}
+
+
 def data_cores(pid: int) -> dict[int, float]:
-    """Returns the CPU seconds of a node's data cores by thread id."""
-    return {thread: cpu for thread, name, _, cpu in tasks_in(Path(f"/proc/{pid}/task")) if name.startswith("esc-core")}
+    return threads_named("esc-core", pid)
 
 
 def kernel_threads() -> dict[int, float]:
