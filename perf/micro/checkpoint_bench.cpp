@@ -13,7 +13,7 @@
 #include <string>
 
 #include "esc/io/posix_files.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "esc/replica/raft_group.h"
 #include "esc/store/resources.h"
 #include "esc/wire/record_batch.h"
@@ -38,7 +38,7 @@ class Node final : RaftGroupObserver, RaftGroupOwner {
                  ("checkpoint_bench." + std::to_string(::getpid()));
     std::filesystem::create_directories(directory_ / "wal");
     std::fill_n(ring_.get(), kRingBytes, std::byte{0});
-    loop_ = std::move(io::UringLoop::create({}).value());
+    loop_ = std::move(io::KernelLoop::create({}).value());
   }
   ~Node() override {
     stop();
@@ -119,7 +119,7 @@ class Node final : RaftGroupObserver, RaftGroupOwner {
   std::filesystem::path directory_;
   io::PosixFiles files_;
   Prng prng_{1};
-  std::unique_ptr<io::UringLoop> loop_;
+  std::unique_ptr<io::KernelLoop> loop_;
   std::unique_ptr<store::Resources> resources_;
   std::unique_ptr<RaftGroup> group_;
   std::map<std::filesystem::path, std::uint64_t> sizes_;

@@ -8,7 +8,7 @@
 
 #include "esc/base/assert.h"
 #include "esc/base/prng.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "esc/shard/side_thread.h"
 #include "esc/wire/compression.h"
 
@@ -59,7 +59,7 @@ void decompress_in_pool(benchmark::State& state) {
   const auto codec = static_cast<wire::Codec>(state.range(1));
   const std::vector<std::byte> input = compressed_json(codec, kLargeBatchBytes);
   std::vector<Decompression> calls(kBatchesInFlight, Decompression(codec, input));
-  const auto loop = io::UringLoop::create({});
+  const auto loop = io::KernelLoop::create({});
   ESC_ASSERT(loop.has_value());
   shard::SideThreadPool pool(1, static_cast<std::uint32_t>(state.range(0)), [] {});
   for (auto _ : state) {

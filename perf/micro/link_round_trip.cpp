@@ -13,7 +13,7 @@
 
 #include "esc/dpdk/ports.h"
 #include "esc/io/posix_files.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "esc/obs/metrics.h"
 #include "esc/peer/acceptor.h"
 #include "esc/peer/links.h"
@@ -27,7 +27,7 @@ constexpr Nanos kMeasured = kSecond;
 constexpr Nanos kGivenUp = 20 * kSecond;
 
 struct End final : peer::LinkHandler, peer::HelloHandler {
-  End(io::UringLoop& of_core, NodeId self, const peer::DatagramSetup& datagram_path)
+  End(io::KernelLoop& of_core, NodeId self, const peer::DatagramSetup& datagram_path)
       : loop(of_core),
         other(3 - self.value()),
         links(env(), {},
@@ -63,7 +63,7 @@ struct End final : peer::LinkHandler, peer::HelloHandler {
   void on_sent(NodeId) override {}
   void on_hello(const peer::Hello& hello, io::AcceptedSocket socket) override { links.accept(hello, socket); }
 
-  io::UringLoop& loop;
+  io::KernelLoop& loop;
   io::PosixFiles files;
   Prng prng{1};
   NodeId other;
@@ -96,7 +96,7 @@ Status measure(const std::vector<std::string>& words) {
   const auto ports = open(words[2], words[3], words[4]);
   if (!ports) return std::unexpected(ports.error());
   io::Port* const port = ports->empty() ? nullptr : ports->front().get();
-  const auto loop = io::UringLoop::create({.port = port});
+  const auto loop = io::KernelLoop::create({.port = port});
   if (!loop) return std::unexpected(loop.error());
   obs::Registry registry;
   peer::DatagramMetrics metrics(registry.scope({}));

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "esc/io/posix_files.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 
 namespace esc::io {
 namespace {
 
-std::unique_ptr<UringLoop> make_loop() {
-  auto loop = UringLoop::create({.spin_yield = true});
+std::unique_ptr<KernelLoop> make_loop() {
+  auto loop = KernelLoop::create({.spin_yield = true});
   if (!loop) std::abort();
   return std::move(*loop);
 }
@@ -67,7 +67,7 @@ BENCHMARK(durable_write_16k)
     ->UseRealTime();
 
 struct Echo : ConnectionHandler {
-  explicit Echo(UringLoop& owner) : loop(owner) {}
+  explicit Echo(KernelLoop& owner) : loop(owner) {}
   void on_received(ByteView bytes, ReceiveLoan received) override {
     loan = received;
     const iovec piece{const_cast<std::byte*>(bytes.data()), bytes.size()};
@@ -75,20 +75,20 @@ struct Echo : ConnectionHandler {
   }
   void on_sent() override { loop.release(loan); }
   void on_closed(Errc) override {}
-  UringLoop& loop;
+  KernelLoop& loop;
   ConnectionId id;
   ReceiveLoan loan;
 };
 
 struct Client : ConnectionHandler {
-  explicit Client(UringLoop& owner) : loop(owner) {}
+  explicit Client(KernelLoop& owner) : loop(owner) {}
   void on_received(ByteView bytes, ReceiveLoan loan) override {
     received += bytes.size();
     loop.release(loan);
   }
   void on_sent() override {}
   void on_closed(Errc) override {}
-  UringLoop& loop;
+  KernelLoop& loop;
   ConnectionId id;
   std::size_t received = 0;
 };

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "esc/io/loop_waker.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "esc/ring/mesh.h"
 
 namespace {
@@ -14,12 +14,12 @@ namespace {
 using esc::CoreId;
 
 struct Cores {
-  Cores() : zero(*esc::io::UringLoop::create({})), one(*esc::io::UringLoop::create({})), mesh(2, 64, waker) {
+  Cores() : zero(*esc::io::KernelLoop::create({})), one(*esc::io::KernelLoop::create({})), mesh(2, 64, waker) {
     waker.add(*zero);
     waker.add(*one);
   }
-  std::unique_ptr<esc::io::UringLoop> zero;
-  std::unique_ptr<esc::io::UringLoop> one;
+  std::unique_ptr<esc::io::KernelLoop> zero;
+  std::unique_ptr<esc::io::KernelLoop> one;
   esc::io::LoopWaker waker;
   esc::ring::Mesh<std::uint64_t> mesh;
 };
@@ -29,7 +29,7 @@ constexpr CoreId kOne{1};
 constexpr std::uint64_t kStop = 0;
 
 // One turn that ends when a message came; sleeps if `park`.
-std::uint64_t wait_for_message(Cores& cores, CoreId me, esc::io::UringLoop& loop, bool park) {
+std::uint64_t wait_for_message(Cores& cores, CoreId me, esc::io::KernelLoop& loop, bool park) {
   std::uint64_t heard = UINT64_MAX;
   while (true) {
     cores.mesh.drain(me, 1, [&](CoreId, std::uint64_t value) { heard = value; });
@@ -69,13 +69,13 @@ void mesh_round_trip(benchmark::State& state) {
 BENCHMARK(mesh_round_trip)->ArgName("park")->Arg(0)->Arg(1)->UseRealTime();
 
 void idle_poll(benchmark::State& state) {
-  auto loop = *esc::io::UringLoop::create({});
+  auto loop = *esc::io::KernelLoop::create({});
   for (auto _ : state) benchmark::DoNotOptimize(loop->poll(0));
 }
 BENCHMARK(idle_poll);
 
 void wake_by_eventfd_and_poll(benchmark::State& state) {
-  auto loop = *esc::io::UringLoop::create({});
+  auto loop = *esc::io::KernelLoop::create({});
   loop->poll(0);
   for (auto _ : state) {
     loop->wake();

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "esc/io/posix_files.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "esc/logfmt/frame.h"
 #include "esc/wal/log.h"
 
@@ -41,7 +41,7 @@ class Bench {
   }
 
   bool start(benchmark::State& state) {
-    auto loop = io::UringLoop::create({});
+    auto loop = io::KernelLoop::create({});
     if (!loop) return give_up(state, loop.error());
     loop_ = std::move(*loop);
     wal::Options options;
@@ -125,7 +125,7 @@ class Bench {
   std::uint32_t frame_bytes_;
   std::filesystem::path directory_;
   io::PosixFiles files_;
-  std::unique_ptr<io::UringLoop> loop_;
+  std::unique_ptr<io::KernelLoop> loop_;
   std::unique_ptr<wal::Log> log_;
   std::vector<Frame> frames_;
   std::vector<Nanos> latencies_;

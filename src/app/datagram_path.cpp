@@ -7,7 +7,7 @@
 #include "esc/base/text.h"
 #include "esc/dpdk/ports.h"
 #include "esc/host/finding.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "own_address.h"
 
 namespace esc::app {
@@ -126,7 +126,7 @@ std::string_view why_no_polling(const Config& config, const topo::Plan& placemen
   if (!config.tuning.net.busy_poll) return "tuning.net.busy_poll is off";
   if (!may_poll_cards(config, placement)) return "it requires cores that spin (tuning.idle)";
   if (datagram_path.port == DatagramBackend::dpdk) return "the cores poll the DPDK queues instead";
-  return io::UringLoop::kernel_polls_cards() ? "" : "it requires Linux 6.11 or newer";
+  return io::KernelLoop::kernel_polls_cards() ? "" : "it requires Linux 6.11 or newer";
 }
 
 std::string network_lines(const DatagramPlan& datagram_path, const topo::Plan& placement,

@@ -9,7 +9,7 @@
 #include "data_directory.h"
 #include "esc/app/config.h"
 #include "esc/http/site.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "esc/obs/log.h"
 #include "esc/obs/metrics.h"
 #include "esc/shard/shard.h"

@@ -174,7 +174,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     io::LoopOptions of_loop = loop_options(config, plan, core, descriptors, metrics);
     if (core < ports.size()) of_loop.port = ports[core].get();
     of_loop.recorder = &recorder->core(CoreId(core));
-    auto loop = io::UringLoop::create(of_loop);
+    auto loop = io::KernelLoop::create(of_loop);
     if (!loop) return std::unexpected(std::move(loop.error()));
     loops.push_back(std::move(*loop));
     const std::string name = "core" + std::to_string(core);

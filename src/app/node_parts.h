@@ -18,7 +18,7 @@
 #include "esc/flight/recorder.h"
 #include "esc/io/ports.h"
 #include "esc/io/posix_files.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "esc/oauth/issuers.h"
 #include "esc/obs/http_usage.h"
 #include "esc/obs/log.h"
@@ -71,7 +71,7 @@ struct NodeParts {
   std::optional<flight::Recorder> recorder;  // set by open()
   std::optional<NodeInspector> inspector;    // set by open()
   io::Ports ports;                           // the ports of the datagram path
-  std::vector<std::unique_ptr<io::UringLoop>> loops;
+  std::vector<std::unique_ptr<io::KernelLoop>> loops;
   std::unique_ptr<shard::Node> node;                   // set by open()
   std::unique_ptr<shard::SideThreadPool> side_thread;  // uses the shards' memory, so it is destroyed first
   std::unique_ptr<shard::SideThreadPool> handshake_thread;

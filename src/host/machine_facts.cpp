@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "esc/host/descriptors.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 
 namespace esc::host {
 namespace {
@@ -33,7 +33,7 @@ std::string try_io_uring() {
   options.connections_max = 1;
   options.receive_buffers = 1;
   options.receive_buffer_bytes = 4096;
-  const auto loop = io::UringLoop::create(options);
+  const auto loop = io::KernelLoop::create(options);
   return loop ? std::string() : loop.error().message;
 }
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "esc/io/disk.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "submission_ring.h"
 
 namespace esc::io {

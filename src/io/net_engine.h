@@ -13,7 +13,7 @@
 #include "connection_table.h"
 #include "esc/base/intrusive_list.h"
 #include "esc/io/net.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "name_resolver.h"
 #include "receive_buffers.h"
 #include "socket.h"

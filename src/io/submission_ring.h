@@ -13,7 +13,7 @@
 #include <span>
 
 #include "esc/base/result.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 
 namespace esc::io {
 

@@ -41,7 +41,7 @@ class LinkTest : public ::testing::Test {
     loop->send(server.id, {&piece, 1});
   }
 
-  std::unique_ptr<io::UringLoop> loop = io::test::make_loop();
+  std::unique_ptr<io::KernelLoop> loop = io::test::make_loop();
   io::test::Acceptor door;
   io::test::Recorder server{*loop};
   std::uint16_t port = 0;

@@ -20,7 +20,7 @@
 namespace esc::io::test {
 namespace {
 
-FileHandle open_file(UringLoop& loop, const std::string& path, OpenFlags flags) {
+FileHandle open_file(KernelLoop& loop, const std::string& path, OpenFlags flags) {
   DiskOp op;
   op.kind = DiskOp::Kind::open;
   op.path = path.c_str();
@@ -30,7 +30,7 @@ FileHandle open_file(UringLoop& loop, const std::string& path, OpenFlags flags) 
   return op.file;
 }
 
-void close_file(UringLoop& loop, FileHandle file) {
+void close_file(KernelLoop& loop, FileHandle file) {
   DiskOp op;
   op.kind = DiskOp::Kind::close;
   op.file = file;
@@ -45,7 +45,7 @@ void set_transfer(DiskOp& op, DiskOp::Kind kind, FileHandle file, std::uint64_t 
   op.buffer = bytes;
 }
 
-Errc on_path(UringLoop& loop, DiskOp::Kind kind, const std::string& path, const std::string& path2 = "") {
+Errc on_path(KernelLoop& loop, DiskOp::Kind kind, const std::string& path, const std::string& path2 = "") {
   DiskOp op;
   op.kind = kind;
   op.path = path.c_str();
@@ -331,7 +331,7 @@ TEST(Disk, keeps_a_long_line_of_operations_within_its_bound) {
   const FileHandle file = open_file(*loop, directory / "data", {.write = true, .create = true});
   struct Writer {
     DiskOp op;
-    UringLoop* loop = nullptr;
+    KernelLoop* loop = nullptr;
     int left = 3;
     std::uint64_t value = 0;
   };

@@ -12,12 +12,12 @@
 #include <string>
 #include <vector>
 
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 
 namespace esc::io::test {
 
-inline std::unique_ptr<UringLoop> make_loop(const LoopOptions& options = {}) {
-  auto loop = UringLoop::create(options);
+inline std::unique_ptr<KernelLoop> make_loop(const LoopOptions& options = {}) {
+  auto loop = KernelLoop::create(options);
   if (!loop) {
     ADD_FAILURE() << loop.error().message;
     std::abort();
@@ -29,7 +29,7 @@ inline std::unique_ptr<UringLoop> make_loop(const LoopOptions& options = {}) {
 // the loop.
 class Patience {
  public:
-  Patience(const UringLoop& loop, Nanos limit) : loop_(loop), left_(limit), before_(loop.now()) {}
+  Patience(const KernelLoop& loop, Nanos limit) : loop_(loop), left_(limit), before_(loop.now()) {}
   [[nodiscard]] bool ended() {
     left_ -= std::min(loop_.now() - before_, 10 * kMillisecond);
     before_ = loop_.now();
@@ -37,13 +37,13 @@ class Patience {
   }
 
  private:
-  const UringLoop& loop_;
+  const KernelLoop& loop_;
   Nanos left_;
   Nanos before_;
 };
 
 // Turns the loop until `condition` holds; false after `limit`.
-inline bool run_until(UringLoop& loop, const std::function<bool()>& condition, Nanos limit = 10 * kSecond) {
+inline bool run_until(KernelLoop& loop, const std::function<bool()>& condition, Nanos limit = 10 * kSecond) {
   loop.poll(0);
   Patience time_limit(loop, limit);
   while (!condition()) {
@@ -54,7 +54,7 @@ inline bool run_until(UringLoop& loop, const std::function<bool()>& condition, N
 }
 
 // Turns the loop for a while, whatever happens.
-inline void run_for(UringLoop& loop, Nanos time) {
+inline void run_for(KernelLoop& loop, Nanos time) {
   (void)run_until(loop, [] { return false; }, time);
 }
 
@@ -96,7 +96,7 @@ class AlignedBytes {
 };
 
 // Submits one operation and turns the loop until it is done.
-inline DiskOp& run_op(UringLoop& loop, DiskOp& op) {
+inline DiskOp& run_op(KernelLoop& loop, DiskOp& op) {
   bool done = false;
   op.context = &done;
   op.done = [](DiskOp& finished) { *static_cast<bool*>(finished.context) = true; };

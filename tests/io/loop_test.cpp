@@ -69,7 +69,7 @@ TEST(Timers, a_timer_ends_the_wait_and_fires_at_or_after_its_deadline) {
   auto loop = make_loop(options);
   loop->poll(0);
   struct Probe {
-    UringLoop* loop = nullptr;
+    KernelLoop* loop = nullptr;
     Nanos fired_at = 0;
   } probe{loop.get(), 0};
   Timer timer;
@@ -136,7 +136,7 @@ TEST(Timers, fire_in_the_order_of_a_naive_twin) {
 TEST(Timers, a_timer_that_rearms_itself_for_the_past_does_not_trap_the_loop) {
   auto loop = make_loop();
   struct Probe {
-    UringLoop* loop = nullptr;
+    KernelLoop* loop = nullptr;
     int fired = 0;
   } probe{loop.get(), 0};
   Timer timer;
@@ -209,7 +209,7 @@ TEST(Wake, ring_messages_wake_sleeping_cores_through_the_mesh) {
   ring::Mesh<std::uint64_t> mesh(2, 64, waker);
   constexpr std::uint64_t kRounds = 2000;
   std::array<Nanos, 2> longest_sleep{};
-  auto core = [&](CoreId me, CoreId other, UringLoop& loop) {
+  auto core = [&](CoreId me, CoreId other, KernelLoop& loop) {
     std::uint64_t last = 0;
     if (me.value() == 0) {
       EXPECT_TRUE(mesh.try_send(me, other, 1));

@@ -4,7 +4,7 @@ test_sources = files(
   'calls/listen_test.cpp', 'calls/name_resolver_test.cpp', 'calls/net_engine_test.cpp', 'calls/net_names_test.cpp',
   'calls/net_send_test.cpp', 'calls/own_addresses_test.cpp', 'calls/posix_files_test.cpp',
   'calls/receive_buffers_test.cpp', 'calls/seam.cpp', 'calls/socket_test.cpp', 'calls/submission_ring_test.cpp',
-  'calls/udp_port_test.cpp', 'calls/uring_loop_test.cpp', 'calls/whole_files_test.cpp', 'calls/wrap_libc.cpp',
+  'calls/udp_port_test.cpp', 'calls/kernel_loop_test.cpp', 'calls/whole_files_test.cpp', 'calls/wrap_libc.cpp',
   'calls/wrap_liburing.cpp', 'calls/xdp_port_test.cpp', 'calls/xdp_program_test.cpp',
   'allocation_test.cpp', 'disk_test.cpp', 'files_test.cpp', 'late_write_test.cpp', 'loop_test.cpp', 'net_test.cpp',
   'path_test.cpp', 'port_test.cpp', 'transport_test.cpp', 'zero_copy_test.cpp',

@@ -47,7 +47,7 @@ struct EchoConnection : ConnectionHandler {
 };
 
 struct EchoServer : AcceptHandler {
-  explicit EchoServer(UringLoop& owner) : loop(owner) {
+  explicit EchoServer(KernelLoop& owner) : loop(owner) {
     const auto bound = loop.listen("127.0.0.1", 0, {}, *this);
     EXPECT_TRUE(bound);
     port = *bound;
@@ -58,7 +58,7 @@ struct EchoServer : AcceptHandler {
     EXPECT_TRUE(id);
     connections.back()->id = *id;
   }
-  UringLoop& loop;
+  KernelLoop& loop;
   std::uint16_t port = 0;
   std::vector<std::unique_ptr<EchoConnection>> connections;
 };

@@ -30,7 +30,7 @@ inline std::string pattern(std::size_t bytes) {
 // One accepted connection with a Recorder behind it, and the peer at the other end.
 struct Pair {
   enum class Kind : std::uint8_t { client, link };
-  explicit Pair(UringLoop& owner, int peer_receive_buffer = 0, Kind kind = Kind::client)
+  explicit Pair(KernelLoop& owner, int peer_receive_buffer = 0, Kind kind = Kind::client)
       : loop(owner), recorder(owner) {
     const auto port = loop.listen("127.0.0.1", 0, {}, acceptor);
     EXPECT_TRUE(port);
@@ -41,7 +41,7 @@ struct Pair {
     EXPECT_TRUE(id);
     recorder.id = *id;
   }
-  UringLoop& loop;
+  KernelLoop& loop;
   Acceptor acceptor;
   Recorder recorder;
   std::unique_ptr<Peer> peer;
@@ -49,7 +49,7 @@ struct Pair {
 
 // Connections, the first of them adopted by clients that keep the buffers they are lent.
 struct Crowd {
-  void gather(UringLoop& loop, std::size_t connections, std::size_t clients) {
+  void gather(KernelLoop& loop, std::size_t connections, std::size_t clients) {
     const auto port = loop.listen("127.0.0.1", 0, {}, acceptor);
     ASSERT_TRUE(port);
     for (std::size_t i = 0; i < connections; ++i) peers.emplace_back(*port);

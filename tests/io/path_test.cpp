@@ -36,7 +36,7 @@ struct PathSocket : ::testing::Test {
 
   TemporaryDirectory directory;
   Acceptor acceptor;
-  std::unique_ptr<UringLoop> loop = make_loop();
+  std::unique_ptr<KernelLoop> loop = make_loop();
 };
 
 TEST_F(PathSocket, serves_whoever_may_open_it_and_that_is_this_user) {

@@ -43,7 +43,7 @@ TEST(Transport, a_detached_socket_carries_on_in_another_loop) {
 
 TEST(Transport, detaching_from_the_receive_callback_keeps_every_later_byte_in_the_socket) {
   struct Leaver : Recorder {
-    explicit Leaver(UringLoop& owner) : Recorder(owner), transport(owner.transport()) {}
+    explicit Leaver(KernelLoop& owner) : Recorder(owner), transport(owner.transport()) {}
     void on_received(ByteView bytes, ReceiveLoan loan) override {
       Recorder::on_received(bytes, loan);
       transport.detach(id);

@@ -36,7 +36,7 @@ iovec piece_of(const std::string& text) {
 
 // A connection that allows zero copy.
 struct ZeroCopyPair : Pair {
-  explicit ZeroCopyPair(UringLoop& owner, int peer_receive_buffer = 0)
+  explicit ZeroCopyPair(KernelLoop& owner, int peer_receive_buffer = 0)
       : Pair(owner, peer_receive_buffer, Kind::link) {
     loop.transport().allow_zero_copy(recorder.id);
   }

@@ -153,7 +153,7 @@ struct World {
   const std::string host;
   std::FILE* log_file = nullptr;
   std::unique_ptr<obs::Logger> logger;
-  std::unique_ptr<io::UringLoop> loop;
+  std::unique_ptr<io::KernelLoop> loop;
   io::PosixFiles files;
   Prng prng{42};
   unsigned raw_dialled = 0;

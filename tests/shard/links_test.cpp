@@ -78,7 +78,7 @@ struct LinkedNode {
   LinkedNode& operator=(const LinkedNode&) = delete;
 
   io::test::TemporaryDirectory directory;
-  std::unique_ptr<io::UringLoop> loop;
+  std::unique_ptr<io::KernelLoop> loop;
   io::PosixFiles files;
   obs::Registry registry;
   NodeControl control;

@@ -63,7 +63,7 @@ struct OneCore {
   }
 
   io::test::TemporaryDirectory directory;
-  std::unique_ptr<io::UringLoop> loop;
+  std::unique_ptr<io::KernelLoop> loop;
   io::PosixFiles files;
   obs::Registry registry;
   NodeControl control;

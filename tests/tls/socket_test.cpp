@@ -13,7 +13,7 @@
 
 #include "certificate.h"
 #include "client.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "esc/tls/tls_net.h"
 
 namespace esc::tls::test {
@@ -125,7 +125,7 @@ std::string talk(std::uint16_t port, const std::string& text) {
 }
 
 TEST(TlsOverSockets, a_client_is_served_while_another_thread_shakes_hands) {
-  auto loop = io::UringLoop::create({});
+  auto loop = io::KernelLoop::create({});
   ASSERT_TRUE(loop) << loop.error().message;
   Aside aside(**loop);
   TlsNet net(

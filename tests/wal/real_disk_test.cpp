@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "esc/io/posix_files.h"
-#include "esc/io/uring_loop.h"
+#include "esc/io/kernel_loop.h"
 #include "world.h"
 
 namespace esc::wal {
@@ -14,7 +14,7 @@ namespace {
 
 struct RealWorld {
   RealWorld() : directory(std::filesystem::current_path() / ("wal_test." + std::to_string(::getpid()))) {
-    auto created = io::UringLoop::create({});
+    auto created = io::KernelLoop::create({});
     EXPECT_TRUE(created);
     loop = std::move(*created);
     options = World::small_options();
@@ -90,7 +90,7 @@ struct RealWorld {
 
   std::filesystem::path directory;
   io::PosixFiles files;
-  std::unique_ptr<io::UringLoop> loop;
+  std::unique_ptr<io::KernelLoop> loop;
   Options options;
   RecoveryReport report;
   std::unique_ptr<Log> log;

@@ -1,6 +1,6 @@
 // The interface of a core's event loop, which waits for disk I/O, network I/O and timers in a single call.
 //
-// The implementations are UringLoop and sim::SimLoop. All loops of a node use the same implementation.
+// The implementations are KernelLoop and sim::SimLoop. All loops of a node use the same implementation.
 //
 // Threading: the first poll() binds the loop to the calling thread, which must make all later calls except
 // wake() and wake_from().

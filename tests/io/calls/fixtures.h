@@ -118,13 +118,13 @@ struct LoopCallsTest : CallsTest {
     return condition();
   }
 
-  std::unique_ptr<UringLoop> loop;
+  std::unique_ptr<KernelLoop> loop;
 };
 
 // A listener, and an established connection that no error of another connection may disturb.
 struct NetCallsTest : LoopCallsTest {
   struct Client {
-    Client(UringLoop& loop, std::uint16_t port, int receive_buffer)
+    Client(KernelLoop& loop, std::uint16_t port, int receive_buffer)
         : peer(port, receive_buffer), events(loop) {}
     Peer peer;
     Recorder events;

@@ -73,7 +73,7 @@ TEST(CallsGuard, each_c_function_that_the_library_imports_is_wrapped) {
 
 TEST(CallsGuard, the_test_file_of_each_source_file_names_each_of_its_calls) {
   // The tests of a user of these headers cover their calls.
-  const std::map<std::string, std::string> users = {{"napi_watch", "uring_loop"}, {"descriptor", "cards"}};
+  const std::map<std::string, std::string> users = {{"napi_watch", "kernel_loop"}, {"descriptor", "cards"}};
   const std::string wrapped = file_text(calls_directory() / "../meson.build");
   int checked = 0;
   for (const auto& entry :

@@ -25,17 +25,17 @@ TEST_F(ReceiveBuffersCalls, each_failed_mapping_is_reported_as_a_lack_of_memory)
   int position = 0;
   for (const int error : kMapErrors) {
     seam.fail("mmap", error, {.skip = position++});
-    EXPECT_EQ(UringLoop::create(small_loop()).error().code, Errc::no_space);
+    EXPECT_EQ(KernelLoop::create(small_loop()).error().code, Errc::no_space);
   }
   seam.fail("mmap", ENOMEM, {.skip = position});
-  EXPECT_TRUE(UringLoop::create(small_loop()).error().message.contains("receive buffers"));
+  EXPECT_TRUE(KernelLoop::create(small_loop()).error().message.contains("receive buffers"));
 }
 
 TEST_F(ReceiveBuffersCalls, each_rejected_registration_is_reported) {
   int position = 0;
   for (const int error : {EINVAL, ENOMEM, EEXIST}) {
     seam.fail("io_uring_register_buf_ring", error, {.skip = position++});
-    expect_failure(UringLoop::create(small_loop()), Errc::unsupported, error, "receive buffers");
+    expect_failure(KernelLoop::create(small_loop()), Errc::unsupported, error, "receive buffers");
   }
 }
 

@@ -24,7 +24,7 @@ struct SubmissionRingCalls : LoopCallsTest {
   }
   void expect_setup_failure(int error, Errc code, const std::string& advice) {
     seam.fail("io_uring_queue_init_params", error);
-    expect_failure(UringLoop::create(small_loop()), code, error, advice);
+    expect_failure(KernelLoop::create(small_loop()), code, error, advice);
   }
   void submit_make_dir(DiskOp& op) {
     op = {.kind = DiskOp::Kind::make_dir, .path = directory.c_str(), .done = [](DiskOp&) {}};
@@ -77,10 +77,10 @@ TEST_F(SubmissionRingCalls, a_ring_that_lacks_a_required_feature_is_closed_again
   for (const unsigned feature :
        {IORING_FEAT_NODROP, IORING_FEAT_EXT_ARG, IORING_FEAT_SUBMIT_STABLE, IORING_FEAT_CQE_SKIP}) {
     change_features(0, feature);
-    expect_failure(UringLoop::create(small_loop()), Errc::unsupported, EINVAL, "Linux 6.1");
+    expect_failure(KernelLoop::create(small_loop()), Errc::unsupported, EINVAL, "Linux 6.1");
   }
   seam.fail("io_uring_get_probe_ring", EINVAL);
-  expect_failure(UringLoop::create(small_loop()), Errc::unsupported, EINVAL, "Linux 6.1");
+  expect_failure(KernelLoop::create(small_loop()), Errc::unsupported, EINVAL, "Linux 6.1");
 }
 
 TEST_F(SubmissionRingCalls, the_loop_works_without_each_optional_registration) {
@@ -105,19 +105,19 @@ TEST_F(SubmissionRingCalls, the_loop_works_without_each_optional_registration) {
 
 TEST_F(SubmissionRingCalls, network_cards_are_not_polled_before_linux_6_11) {
   report_kernel("6.10.3", kAlways);
-  EXPECT_FALSE(UringLoop::kernel_polls_cards());
+  EXPECT_FALSE(KernelLoop::kernel_polls_cards());
   EXPECT_EQ(seam.count("io_uring_register"), 0);
 }
 
 TEST_F(SubmissionRingCalls, polling_network_cards_depends_on_the_answer_of_the_kernel) {
   report_kernel("6.11.0", kAlways);
   seam.answer("io_uring_register", 0);
-  EXPECT_TRUE(UringLoop::kernel_polls_cards());
+  EXPECT_TRUE(KernelLoop::kernel_polls_cards());
   EXPECT_EQ(seam.take({"io_uring_register"}),
             calls({{"io_uring_register", 27, 1}}));  // IORING_REGISTER_NAPI, 1 us
   for (const int error : {EINVAL, EOPNOTSUPP}) {
     seam.fail("io_uring_register", error);
-    EXPECT_FALSE(UringLoop::kernel_polls_cards());
+    EXPECT_FALSE(KernelLoop::kernel_polls_cards());
   }
 }
 

@@ -8,9 +8,9 @@
 namespace esc::io::test {
 namespace {
 
-struct UringLoopCalls : LoopCallsTest {
+struct KernelLoopCalls : LoopCallsTest {
   static constexpr const char* kEventfd = "anon_inode:[eventfd]";
-  ~UringLoopCalls() override { loop.reset(); }  // before its port
+  ~KernelLoopCalls() override { loop.reset(); }  // before its port
 
   void restart_with_port(LoopOptions options) {
     ports = open_udp_ports({.card = {.mtu = 1500}, .ip = INADDR_LOOPBACK}).value();
@@ -29,16 +29,16 @@ struct UringLoopCalls : LoopCallsTest {
   Ports ports;
 };
 
-TEST_F(UringLoopCalls, the_eventfd_is_blocking_and_each_error_of_it_is_reported) {
+TEST_F(KernelLoopCalls, the_eventfd_is_blocking_and_each_error_of_it_is_reported) {
   (void)make_loop(small_loop());
   EXPECT_EQ(seam.take({"eventfd", "close"}), calls({{"eventfd", 0, EFD_CLOEXEC}, {"close", kEventfd}}));
   for (const int error : {EINVAL, EMFILE, ENFILE, ENODEV, ENOMEM}) {
     seam.fail("eventfd", error);
-    expect_failure(UringLoop::create(small_loop()), Errc::io_error, error, "eventfd");
+    expect_failure(KernelLoop::create(small_loop()), Errc::io_error, error, "eventfd");
   }
 }
 
-TEST_F(UringLoopCalls, wake_is_one_write_and_the_loop_reads_the_eventfd_again_after_any_result) {
+TEST_F(KernelLoopCalls, wake_is_one_write_and_the_loop_reads_the_eventfd_again_after_any_result) {
   const std::string read = calls({{"READ", kEventfd, 8, 0, 0}});
   seam.fail("READ", EINTR);
   loop->wake();
@@ -49,7 +49,7 @@ TEST_F(UringLoopCalls, wake_is_one_write_and_the_loop_reads_the_eventfd_again_af
   EXPECT_EQ(seam.count("write"), 1);
 }
 
-TEST_F(UringLoopCalls, a_rejected_ring_message_is_replaced_by_a_write_to_the_eventfd) {
+TEST_F(KernelLoopCalls, a_rejected_ring_message_is_replaced_by_a_write_to_the_eventfd) {
   const auto target = make_loop(small_loop());
   target->poll(0);
   const std::string message = calls({{"MSG_RING", "anon_inode:[io_uring]", "IOSQE_CQE_SKIP_SUCCESS"}});
@@ -63,7 +63,7 @@ TEST_F(UringLoopCalls, a_rejected_ring_message_is_replaced_by_a_write_to_the_eve
   }
 }
 
-TEST_F(UringLoopCalls, a_port_is_watched_only_for_a_sleep_and_again_after_an_error) {
+TEST_F(KernelLoopCalls, a_port_is_watched_only_for_a_sleep_and_again_after_an_error) {
   seam.advance_clock(0);
   restart_with_port(small_loop());
   loop->poll(0);
@@ -74,7 +74,7 @@ TEST_F(UringLoopCalls, a_port_is_watched_only_for_a_sleep_and_again_after_an_err
   EXPECT_EQ(seam.take({"POLL_ADD"}), calls({{"POLL_ADD", "socket", POLLIN}, {"POLL_ADD", "socket", POLLIN}}));
 }
 
-TEST_F(UringLoopCalls, a_card_is_polled_only_while_a_socket_reports_its_queue) {
+TEST_F(KernelLoopCalls, a_card_is_polled_only_while_a_socket_reports_its_queue) {
   seam.advance_clock(0);
   LoopOptions options = small_loop();
   options.poll_cards = kMillisecond;
@@ -95,7 +95,7 @@ TEST_F(UringLoopCalls, a_card_is_polled_only_while_a_socket_reports_its_queue) {
   EXPECT_FALSE(loop->polls_card());
 }
 
-TEST_F(UringLoopCalls, a_spinning_loop_yields_only_while_durable_work_is_outstanding) {
+TEST_F(KernelLoopCalls, a_spinning_loop_yields_only_while_durable_work_is_outstanding) {
   LoopOptions options = small_loop();
   options.spin_yield = true;
   restart(options);
@@ -110,7 +110,7 @@ TEST_F(UringLoopCalls, a_spinning_loop_yields_only_while_durable_work_is_outstan
 }
 
 // The monotonic clock does not jump, and only CLOCK_BOOTTIME counts a suspend.
-TEST_F(UringLoopCalls, each_kind_of_time_comes_from_its_own_clock) {
+TEST_F(KernelLoopCalls, each_kind_of_time_comes_from_its_own_clock) {
   const auto expect_clock = [&](clockid_t clock, const std::function<std::int64_t()>& read) {
     seam.replace("clock_gettime", [clock](const Call& call) {
       EXPECT_EQ(call.raw[0], clock);

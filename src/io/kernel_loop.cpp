@@ -1,5 +1,5 @@
-// Implements UringLoop by combining the ring, the disk and network engines, the timers and the wake-ups.
-#include "esc/io/uring_loop.h"
+// Implements KernelLoop by combining the ring, the disk and network engines, the timers and the wake-ups.
+#include "esc/io/kernel_loop.h"
 
 #include <poll.h>
 #include <sched.h>
@@ -38,16 +38,16 @@ Nanos read_clock(clockid_t clock) {
   return Nanos{time.tv_sec} * kSecond + time.tv_nsec;
 }
 
-class UringLoopImpl final : public UringLoop, public DiskReporter {
+class KernelLoopImpl final : public KernelLoop, public DiskReporter {
  public:
-  explicit UringLoopImpl(const LoopOptions& options)
+  explicit KernelLoopImpl(const LoopOptions& options)
       : options_(options),
         now_(read_clock(CLOCK_MONOTONIC)),
         timers_(options.timers_expected),
         ring_(options_, stats_),
         disk_(ring_, options_, stats_),
         net_(ring_, timers_, options_, stats_) {}
-  ~UringLoopImpl() override {
+  ~KernelLoopImpl() override {
     ring_.cancel_all();
     if (wake_fd_ >= 0) ::close(wake_fd_);
   }
@@ -163,7 +163,7 @@ class UringLoopImpl final : public UringLoop, public DiskReporter {
   NapiWatch cards_;
 };
 
-Status UringLoopImpl::open() {
+Status KernelLoopImpl::open() {
   if (options_.disk_ops_max == 0 || options_.connections_max >= kTagSlotsMax) {
     return fail(Errc::invalid_argument,
                 "disk_ops_max must be positive and connections_max below " + std::to_string(kTagSlotsMax));
@@ -183,48 +183,48 @@ Status UringLoopImpl::open() {
   return {};
 }
 
-DiskReport UringLoopImpl::report_disk() const {
+DiskReport KernelLoopImpl::report_disk() const {
   DiskReport report{.direct_writes = stats_.direct_writes, .direct_write_ns = stats_.direct_write_ns};
   report.space = measure_disks(options_.data_directory, options_.log_directory);
   return report;
 }
 
-void UringLoopImpl::listen_for_wakes() {
+void KernelLoopImpl::listen_for_wakes() {
   io_uring_prep_read(&ring_.next_sqe(make_tag(RequestKind::wake_event)), wake_fd_, &wake_value_,
                      sizeof wake_value_, 0);
 }
 
-void UringLoopImpl::listen_for_datagrams() {
+void KernelLoopImpl::listen_for_datagrams() {
   if (port_->descriptor() < 0 || std::exchange(listens_for_datagrams_, true)) return;
   io_uring_prep_poll_add(&ring_.next_sqe(make_tag(RequestKind::port)), port_->descriptor(), POLLIN);
 }
 
-std::uint32_t UringLoopImpl::take_datagrams() {
+std::uint32_t KernelLoopImpl::take_datagrams() {
   const std::uint32_t count = port_->receive();
   if (count > 0) look_for_card(port_->descriptor());
   return count;
 }
 
-void UringLoopImpl::look_for_card(int socket) {
+void KernelLoopImpl::look_for_card(int socket) {
   if (may_poll_cards_ && cards_.wants_look(now_)) cards_.look(socket, now_);
 }
 
-void UringLoopImpl::wake() {
+void KernelLoopImpl::wake() {
   const std::uint64_t one = 1;
   // A failure is harmless, because a full counter already wakes the loop.
   [[maybe_unused]] const ssize_t written = ::write(wake_fd_, &one, sizeof one);
 }
 
-void UringLoopImpl::wake_from(Loop& sender) {
+void KernelLoopImpl::wake_from(Loop& sender) {
   // The cast is safe because all loops of a node come from create().
-  auto& from = static_cast<UringLoopImpl&>(sender);
+  auto& from = static_cast<KernelLoopImpl&>(sender);
   io_uring_sqe& sqe = from.ring_.next_sqe(make_tag(RequestKind::wake_rejected, this));
   io_uring_prep_msg_ring(&sqe, ring_.fd(), 0, make_tag(RequestKind::wake_message), 0);
   sqe.flags |= IOSQE_CQE_SKIP_SUCCESS;  // the sender gets a completion only on failure
   ++from.stats_.wakes_sent;
 }
 
-std::uint32_t UringLoopImpl::poll(Nanos wait_until) {
+std::uint32_t KernelLoopImpl::poll(Nanos wait_until) {
   ++stats_.polls;
   std::uint32_t work = net_.run_deferred(now_);
   if (port_ != nullptr) port_->flush();
@@ -251,7 +251,7 @@ std::uint32_t UringLoopImpl::poll(Nanos wait_until) {
   return work;
 }
 
-Nanos UringLoopImpl::submit_and_maybe_wait(Nanos wait_until, bool work_waits) {
+Nanos KernelLoopImpl::submit_and_maybe_wait(Nanos wait_until, bool work_waits) {
   const Nanos deadline = std::min(wait_until, timers_.next_deadline());
   if (!work_waits && deadline > now_) {
     // Read the clock again, because now() predates the caller's work in this iteration.
@@ -270,7 +270,7 @@ Nanos UringLoopImpl::submit_and_maybe_wait(Nanos wait_until, bool work_waits) {
   return 0;
 }
 
-std::uint32_t UringLoopImpl::dispatch_completions() {
+std::uint32_t KernelLoopImpl::dispatch_completions() {
   std::uint32_t count = 0;
   for (std::uint32_t batch = 0; batch < kBatchesPerPoll; ++batch) {
     const std::span<const Completion> completions = ring_.take_completions();
@@ -281,7 +281,7 @@ std::uint32_t UringLoopImpl::dispatch_completions() {
   return count;
 }
 
-void UringLoopImpl::dispatch(const Completion& completion) {
+void KernelLoopImpl::dispatch(const Completion& completion) {
   switch (tag_kind(completion.tag)) {
     case RequestKind::ignored: return;
     case RequestKind::disk: return disk_.complete(*tag_pointer<DiskOp>(completion.tag), completion.result);
@@ -295,7 +295,7 @@ void UringLoopImpl::dispatch(const Completion& completion) {
     case RequestKind::wake_message: ++stats_.wakes_received; return;
     case RequestKind::wake_rejected:
       ++stats_.wakes_fallback;
-      return tag_pointer<UringLoopImpl>(completion.tag)->wake();
+      return tag_pointer<KernelLoopImpl>(completion.tag)->wake();
     case RequestKind::port: listens_for_datagrams_ = false; return;
   }
   ESC_UNREACHABLE("completion with an unknown tag");
@@ -303,13 +303,13 @@ void UringLoopImpl::dispatch(const Completion& completion) {
 
 }  // namespace
 
-Result<std::unique_ptr<UringLoop>> UringLoop::create(const LoopOptions& options) {
-  auto loop = std::make_unique<UringLoopImpl>(options);
+Result<std::unique_ptr<KernelLoop>> KernelLoop::create(const LoopOptions& options) {
+  auto loop = std::make_unique<KernelLoopImpl>(options);
   if (Status status = loop->open(); !status) return std::unexpected(std::move(status.error()));
   return loop;
 }
 
-bool UringLoop::kernel_polls_cards() {
+bool KernelLoop::kernel_polls_cards() {
   const LoopOptions options{.submission_entries = 1, .completion_entries = 2};
   LoopStats stats;
   SubmissionRing ring(options, stats);

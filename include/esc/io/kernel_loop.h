@@ -127,9 +127,9 @@ struct LoopStats {
   std::uint64_t wakes_fallback = 0;  // wake-ups sent by eventfd because MSG_RING failed
 };
 
-class UringLoop : public Loop {
+class KernelLoop : public Loop {
  public:
-  [[nodiscard]] static Result<std::unique_ptr<UringLoop>> create(const LoopOptions& options);
+  [[nodiscard]] static Result<std::unique_ptr<KernelLoop>> create(const LoopOptions& options);
   // Returns true if the kernel supports LoopOptions::poll_cards.
   [[nodiscard]] static bool kernel_polls_cards();
 
