@@ -13,6 +13,13 @@ slow_tests = {
   'store': ['CompactedTwinTest.*', 'TwinTest.*'],
   'wal': ['Truncation.the_log_after_any_crash_*', 'Crash.while_excess_segments_are_removed'],
 }
+# The tests that run a second time, with the epoll backend of the event loop. The excluded ones test features of io_uring.
+epoll_tests = {
+  'io': '-*Calls.*:CallsGuard.*:ZeroCopy.*:Disk.writes_from_registered_memory_*:Wake.a_loop_that_has_not_started_*:PosixFiles.*',
+  'peer': 'Links.*',
+  'shard': 'Shard*',
+  'wal': 'RealDisk.*',
+}
 unit_tests = []
 foreach module : modules
   test_sources = []
@@ -32,6 +39,10 @@ foreach module : modules
     slow = slow_tests.get(module, [])
     test(module, program, args: '--gtest_filter=-' + ':'.join(slow), protocol: 'gtest', suite: 'unit', timeout: 300,
          priority: longest_first.get(module, 0))
+    if module in epoll_tests
+      test(module + '-epoll', program, args: '--gtest_filter=' + epoll_tests[module], env: {'ESC_TEST_BACKEND': 'epoll'},
+           protocol: 'gtest', suite: 'unit', timeout: 300)
+    endif
     foreach index : range(slow.length())
       test('@0@-slow-@1@'.format(module, index + 1), program, args: '--gtest_filter=' + slow[index], protocol: 'gtest', suite: 'slow',
            timeout: 300, priority: longest_first.get(module, 0))

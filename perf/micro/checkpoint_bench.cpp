@@ -12,8 +12,8 @@
 #include <memory>
 #include <string>
 
-#include "esc/io/posix_files.h"
 #include "esc/io/kernel_loop.h"
+#include "esc/io/posix_files.h"
 #include "esc/replica/raft_group.h"
 #include "esc/store/resources.h"
 #include "esc/wire/record_batch.h"

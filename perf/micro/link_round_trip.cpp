@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "esc/dpdk/ports.h"
-#include "esc/io/posix_files.h"
 #include "esc/io/kernel_loop.h"
+#include "esc/io/posix_files.h"
 #include "esc/obs/metrics.h"
 #include "esc/peer/acceptor.h"
 #include "esc/peer/links.h"

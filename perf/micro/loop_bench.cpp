@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "esc/io/posix_files.h"
 #include "esc/io/kernel_loop.h"
+#include "esc/io/posix_files.h"
 
 namespace esc::io {
 namespace {

@@ -5,8 +5,8 @@
 #include <atomic>
 #include <thread>
 
-#include "esc/io/loop_waker.h"
 #include "esc/io/kernel_loop.h"
+#include "esc/io/loop_waker.h"
 #include "esc/ring/mesh.h"
 
 namespace {
@@ -14,7 +14,8 @@ namespace {
 using esc::CoreId;
 
 struct Cores {
-  Cores() : zero(*esc::io::KernelLoop::create({})), one(*esc::io::KernelLoop::create({})), mesh(2, 64, waker) {
+  Cores()
+      : zero(*esc::io::KernelLoop::create({})), one(*esc::io::KernelLoop::create({})), mesh(2, 64, waker) {
     waker.add(*zero);
     waker.add(*one);
   }

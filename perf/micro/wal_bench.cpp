@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "esc/io/posix_files.h"
 #include "esc/io/kernel_loop.h"
+#include "esc/io/posix_files.h"
 #include "esc/logfmt/frame.h"
 #include "esc/wal/log.h"
 

@@ -41,6 +41,10 @@ std::vector<topo::UnusedPart> unused_capacity(const Config& config, const topo::
        .recommended_max = config.cluster.configured() ? broker::kRaftGroupsRecommendedMax : topo::kCoresMax});
 }
 
+bool uses_epoll(const Config& config) {
+  return host::uses_epoll(config.tuning.io_backend, host::io_uring_error());
+}
+
 host::Requirements requirements_of(const Config& config, const topo::Plan& plan) {
   const auto cores = static_cast<std::uint32_t>(plan.cores.size());
   const MemoryTuning& memory = config.tuning.memory;
@@ -54,7 +58,8 @@ host::Requirements requirements_of(const Config& config, const topo::Plan& plan)
           .connections_per_core = config.tuning.limits.connections_max,
           .files_per_core = store::ResourceLimits().open_files_max,
           .locked_bytes = cores * memory.frame_arena_bytes,
-          .memory_bytes = kProcessBytes + cores * of_core + plan.side_threads * of_pools};
+          .memory_bytes = kProcessBytes + cores * of_core + plan.side_threads * of_pools,
+          .io_backend = config.tuning.io_backend};
 }
 
 }  // namespace esc::app

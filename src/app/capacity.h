@@ -20,4 +20,7 @@ namespace esc::app {
 
 [[nodiscard]] host::Requirements requirements_of(const Config& config, const topo::Plan& plan);
 
+// Returns true if the data cores use epoll instead of io_uring.
+[[nodiscard]] bool uses_epoll(const Config& config);
+
 }  // namespace esc::app

@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::array<std::string_view, 3> kPolicyChoices = {"off", "prefer", "require"};
 constexpr std::array<std::string_view, 3> kIdleChoices = {"park", "adaptive", "spin"};
+constexpr std::array<std::string_view, 3> kIoChoices = {"auto", "io_uring", "epoll"};
 constexpr std::array<std::string_view, 4> kLevelChoices = {"error", "warn", "info", "debug"};
 constexpr std::array<std::string_view, 2> kFormatChoices = {"text", "json"};
 constexpr std::array<std::string_view, 3> kAuthorizationChoices = {"off", "observe", "on"};
@@ -441,6 +442,10 @@ void add_core_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(
       duration(ESC_KEY(tuning.idle_spin_us), kMicrosecond, 0, 100'000,
                "Time for which an idle data core polls before it sleeps, if tuning.idle is adaptive."));
+  keys.push_back(choice(ESC_KEY(tuning.io_backend), kIoChoices,
+                        "Kernel interface for disk and network I/O. With auto, the node uses io_uring, and "
+                        "falls back to epoll and a thread pool if io_uring is not available. With io_uring, "
+                        "it fails to start instead."));
   keys.push_back(cpu_list(ESC_KEY(tuning.cpu_list),
                           "CPUs of the data cores, such as \"2-5\". If empty, the node chooses them."));
   keys.push_back(cpu_list(ESC_KEY(tuning.housekeeping_cpu_list),

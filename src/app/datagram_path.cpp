@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "capacity.h"
 #include "esc/base/text.h"
 #include "esc/dpdk/ports.h"
 #include "esc/host/finding.h"
@@ -124,6 +125,7 @@ std::vector<std::string> warnings_of(const DatagramPlan& plan, const topo::Plan&
 std::string_view why_no_polling(const Config& config, const topo::Plan& placement,
                                 const DatagramPlan& datagram_path) {
   if (!config.tuning.net.busy_poll) return "tuning.net.busy_poll is off";
+  if (uses_epoll(config)) return "it requires io_uring";
   if (!may_poll_cards(config, placement)) return "it requires cores that spin (tuning.idle)";
   if (datagram_path.port == DatagramBackend::dpdk) return "the cores poll the DPDK queues instead";
   return io::KernelLoop::kernel_polls_cards() ? "" : "it requires Linux 6.11 or newer";
@@ -236,7 +238,7 @@ io::Ports open_datagram_path(const Config& config, const topo::Plan& placement, 
 }
 
 bool may_poll_cards(const Config& config, const topo::Plan& placement) {
-  return config.tuning.net.busy_poll && placement.idle == topo::IdleStrategy::spin;
+  return config.tuning.net.busy_poll && placement.idle == topo::IdleStrategy::spin && !uses_epoll(config);
 }
 
 std::string format_network_plan(const Config& config, const topo::Plan& placement, bool json) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "authentication.h"
+#include "capacity.h"
 #include "config_key.h"
 #include "datagram_path.h"
 #include "esc/auth/user_group.h"
@@ -221,6 +222,7 @@ obs::LoggerOptions logger_options(const Config& config, int fd, obs::RecentLog& 
 io::LoopOptions loop_options(const Config& config, const topo::Plan& plan, std::uint32_t core,
                              std::uint64_t descriptors, obs::Scope& metrics) {
   io::LoopOptions options;
+  options.backend = uses_epoll(config) ? io::Backend::epoll : io::Backend::io_uring;
   options.connections_max =
       host::connections_of_core(descriptors, static_cast<std::uint32_t>(plan.cores.size()),
                                 store::ResourceLimits().open_files_max, config.tuning.limits.connections_max);

@@ -55,6 +55,7 @@ void NodeInspector::describe_process(wire::NodeStatusResponse& response) const {
       static_cast<std::int32_t>((sources_.plan.data_cpus | sources_.plan.housekeeping_cpus).count());
   response.console_listen = sources_.console_listen;
   response.console_tls = sources_.console_tls;
+  response.uses_epoll = sources_.uses_epoll;
 }
 
 wire::NodeStatusResponse::Core NodeInspector::describe_core(CoreId core) const {

@@ -27,6 +27,7 @@ class NodeInspector final : public broker::ProcessInspector {
     std::uint64_t cgroup_memory_bytes;
     std::string console_listen;
     bool console_tls;
+    bool uses_epoll;
   };
   explicit NodeInspector(Sources sources);
   ~NodeInspector() override;

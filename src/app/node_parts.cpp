@@ -7,6 +7,7 @@
 #include <chrono>
 
 #include "authentication.h"
+#include "capacity.h"
 #include "datagram_path.h"
 #include "esc/app/build_info.h"
 #include "esc/base/wall_clock.h"
@@ -115,7 +116,8 @@ Status NodeParts::start_monitoring(const NodeIdentity& identity) {
       .history = history,
       .cgroup_memory_bytes = cgroup_memory_bytes,
       .console_listen = has_console ? to_string(*config.admin.listen) : "",
-      .console_tls = config.admin.tls});
+      .console_tls = config.admin.tls,
+      .uses_epoll = uses_epoll(config)});
   return {};
 }
 

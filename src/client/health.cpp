@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "esc/base/epoll_cost.h"
 #include "esc/base/text.h"
 
 namespace esc::client {
@@ -63,6 +64,7 @@ class HealthEvaluator {
     report_limits();
     report_datagram_paths();
     report_open();
+    report_epoll();
     report_unknown();
     evaluate_stops();
     return std::move(health_);
@@ -382,6 +384,17 @@ class HealthEvaluator {
       health_.notes.push_back(
           counted("node", open) + (open.size() == 1 ? " accepts" : " accept") +
           " unauthenticated connections: see \"open_to_others\" in docs/reference/log-messages.md");
+  }
+
+  void report_epoll() {
+    Numbers ids;
+    for (const NodeReport& node : nodes_) {
+      if (node.status != nullptr && node.status->uses_epoll) ids.push_back(node.id);
+    }
+    if (!ids.empty())
+      health_.notes.push_back(counted("node", ids) + (ids.size() == 1 ? " uses" : " use") +
+                              " epoll instead of io_uring. " + std::string(kEpollCost) +
+                              ". escd doctor shows the cause and the fix");
   }
 
   void report_unknown() {

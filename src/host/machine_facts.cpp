@@ -27,16 +27,6 @@
 namespace esc::host {
 namespace {
 
-// Creates a minimal io_uring event loop. Returns the error message, or an empty string on success.
-std::string try_io_uring() {
-  io::LoopOptions options;
-  options.connections_max = 1;
-  options.receive_buffers = 1;
-  options.receive_buffer_bytes = 4096;
-  const auto loop = io::KernelLoop::create(options);
-  return loop ? std::string() : loop.error().message;
-}
-
 // Returns true if the process has CAP_IPC_LOCK, which lifts RLIMIT_MEMLOCK. See capabilities(7).
 bool may_lock_any_memory() {
   constexpr int kIpcLock = 14;
@@ -119,6 +109,12 @@ StoragePlace read_place(std::string key, const std::string& wanted) {
 
 }  // namespace
 
+const std::string& io_uring_error() {
+  static const Status probe = io::KernelLoop::probe_io_uring();
+  static const std::string message = probe ? "" : probe.error().message;
+  return message;
+}
+
 ClockState read_clock_state() {
   timex times{};                                           // modes = 0 only reads the state
   if (::adjtimex(&times) < 0) return ClockState::unknown;  // systemd's ProtectClock= forbids it
@@ -145,9 +141,9 @@ MachineFacts read_machine(const std::string& data_dir, const std::string& wal_di
   MachineFacts facts;
   utsname name{};
   if (::uname(&name) == 0) facts.kernel = name.release;
-  facts.io_uring_error = try_io_uring();
   facts.open_files_max = raise_descriptor_limit();
   facts.locked_bytes_max = raise_locked_memory();
+  facts.io_uring_error = io_uring_error();
   struct sysinfo machine{};
   if (::sysinfo(&machine) == 0) facts.memory_bytes = std::uint64_t{machine.totalram} * machine.mem_unit;
   facts.cgroup_memory_bytes = cgroup_memory_bytes;

@@ -4,43 +4,41 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <limits>
-#include <utility>
 
+#include "esc/base/epoll_cost.h"
 #include "esc/base/units.h"
 #include "esc/host/descriptors.h"
 
 namespace esc::host {
 namespace {
 
-constexpr std::pair kKernelMin{6, 1};
-
 std::string memory_size(std::uint64_t bytes) {
   if (bytes < kGiB) return fmt::format("{} MiB", bytes / kMiB);
   return fmt::format("{:.1f} GiB", static_cast<double>(bytes) / static_cast<double>(kGiB));
 }
 
-Finding evaluate_kernel(const MachineFacts& facts) {
-  int major = 0;
-  int minor = 0;
-  (void)std::sscanf(facts.kernel.c_str(), "%d.%d", &major, &minor);
-  Finding finding{.subject = "kernel", .event = "", .says = fmt::format("Linux {}", facts.kernel)};
-  if (std::pair(major, minor) >= kKernelMin) return finding;
-  finding.grade = Grade::failure;
-  finding.says += fmt::format(", but escd needs {}.{} or newer", kKernelMin.first, kKernelMin.second);
-  finding.fix = "upgrade the kernel; the kernel of Debian 12 is sufficient";
+Finding evaluate_io_uring(IoChoice choice, const MachineFacts& facts) {
+  Finding finding{.subject = "io_uring", .event = "", .says = "works"};
+  if (facts.io_uring_error.empty()) {
+    if (choice != IoChoice::epoll) return finding;
+    finding.says = "works, but tuning.io_backend is epoll";
+    finding.fix = "remove that setting";
+  } else {
+    const auto [cause, fix] = cause_and_fix(facts.io_uring_error);
+    finding.says = cause;
+    finding.fix = fix.empty() ? "see dmesg" : fix;
+  }
+  if (choice == IoChoice::io_uring) {
+    finding.grade = Grade::failure;
+    finding.says += ", and tuning.io_backend forbids the fallback to epoll";
+    finding.fix += "; or set tuning.io_backend = \"auto\"";
+  } else {
+    finding.grade = Grade::advice;
+    finding.event = choice == IoChoice::epoll ? "epoll_chosen" : "io_uring_unavailable";
+    finding.says += fmt::format(", so the node uses epoll. {}", kEpollCost);
+  }
   return finding;
-}
-
-Finding evaluate_io_uring(const MachineFacts& facts) {
-  if (facts.io_uring_error.empty()) return {.subject = "io_uring", .event = "", .says = "works"};
-  const auto [cause, fix] = cause_and_fix(facts.io_uring_error);
-  return {.grade = Grade::failure,
-          .subject = "io_uring",
-          .event = "",
-          .says = std::string(cause),
-          .fix = std::string(fix.empty() ? "see dmesg" : fix)};
 }
 
 // A known file system. Most type numbers come from linux/magic.h.
@@ -195,6 +193,10 @@ Finding evaluate_memory(std::uint64_t needed, const MachineFacts& facts) {
 
 }  // namespace
 
+bool uses_epoll(IoChoice choice, std::string_view io_uring_error) {
+  return choice == IoChoice::epoll || (choice == IoChoice::automatic && !io_uring_error.empty());
+}
+
 Finding evaluate_clock(ClockState clock) {
   Finding finding{.subject = "clock", .event = "free_clock", .says = "synchronized"};
   if (clock == ClockState::unknown)
@@ -207,13 +209,15 @@ Finding evaluate_clock(ClockState clock) {
 }
 
 std::vector<Finding> evaluate_machine(const Requirements& needs, const MachineFacts& facts) {
-  std::vector<Finding> findings{evaluate_kernel(facts), evaluate_io_uring(facts)};
+  std::vector<Finding> findings{{.subject = "kernel", .event = "", .says = "Linux " + facts.kernel},
+                                evaluate_io_uring(needs.io_backend, facts)};
   const std::uint64_t logs = needs.raft_groups * needs.wal_bytes_per_raft_group;
   for (const StoragePlace& place : facts.places)
     findings.push_back(
         evaluate_place(place, place.key == "data_dir" && facts.places.size() > 1 ? 0 : logs, facts.user));
   findings.push_back(evaluate_open_files(needs, facts));
-  findings.push_back(evaluate_locked_memory(needs, facts));
+  if (!uses_epoll(needs.io_backend, facts.io_uring_error))
+    findings.push_back(evaluate_locked_memory(needs, facts));
   findings.push_back(evaluate_memory(needs.memory_bytes, facts));
   findings.push_back(evaluate_clock(facts.clock));
   return findings;

@@ -22,8 +22,7 @@ namespace {
 // One request's length field has 32 bits and the kernel caps transfers below 2 GiB; larger buffers
 // are continued.
 constexpr std::uint64_t kTransferMax = kGiB;
-constexpr int kUncachedWrite = 0x80;   // RWF_DONTCACHE, Linux 6.14; unknown to the C library
-constexpr unsigned kOpFtruncate = 55;  // IORING_OP_FTRUNCATE, Linux 6.9; unknown to liburing 2.3
+constexpr int kUncachedWrite = 0x80;  // RWF_DONTCACHE, Linux 6.14; unknown to the C library
 
 bool is_durable_work(DiskOp::Kind kind) {
   return kind == DiskOp::Kind::write || kind == DiskOp::Kind::sync_data || kind == DiskOp::Kind::sync_dir;
@@ -143,7 +142,7 @@ void DiskEngine::prepare(DiskOp& op) {
 }
 
 io_uring_sqe& DiskEngine::request(DiskOp& op) {
-  return ring_.next_sqe(make_tag(RequestKind::disk, &op));
+  return requests_.next_sqe(make_tag(RequestKind::disk, &op));
 }
 
 io_uring_sqe& DiskEngine::worker_request(DiskOp& op) {
@@ -171,7 +170,7 @@ void DiskEngine::prepare_write(DiskOp& op) {
   io_uring_sqe& sqe = direct ? request(op) : worker_request(op);
   if (!op.buffer.empty() || op.pieces.empty()) {
     const ByteSpan rest = op.buffer.subspan(op.progress);
-    const int region = ring_.registered_index(rest.data(), rest.size());
+    const int region = requests_.registered_index(rest.data(), rest.size());
     if (region >= 0) {
       io_uring_prep_write_fixed(&sqe, op.file.fd, rest.data(), clamp_transfer(rest.size()), offset, region);
       ++stats_.disk_writes_fixed;
@@ -199,7 +198,7 @@ void DiskEngine::prepare_write(DiskOp& op) {
 }
 
 void DiskEngine::prepare_truncate(DiskOp& op) {
-  if (ring_.supports(kOpFtruncate)) {
+  if (requests_.supports(kOpFtruncate)) {
     io_uring_prep_rw(static_cast<int>(kOpFtruncate), &worker_request(op), op.file.fd, nullptr, 0, op.length);
     return;
   }

@@ -1,5 +1,5 @@
-// Runs DiskOps as io_uring requests and continues short transfers. At most disk_ops_max operations are in the
-// kernel, and the rest wait in an intrusive queue (DiskOp::next). WAL writes never wait there.
+// Runs DiskOps as requests of a RequestQueue and continues short transfers. At most disk_ops_max operations
+// are in the kernel, and the rest wait in an intrusive queue (DiskOp::next). WAL writes never wait there.
 #pragma once
 
 #include <cstdint>
@@ -7,14 +7,14 @@
 
 #include "esc/io/disk.h"
 #include "esc/io/kernel_loop.h"
-#include "submission_ring.h"
+#include "request_queue.h"
 
 namespace esc::io {
 
 class DiskEngine {
  public:
-  DiskEngine(SubmissionRing& ring, const LoopOptions& options, LoopStats& stats)
-      : ring_(ring),
+  DiskEngine(RequestQueue& requests, const LoopOptions& options, LoopStats& stats)
+      : requests_(requests),
         in_kernel_max_(options.disk_ops_max),
         direct_write_times_(options.direct_write_times),
         recorder_(options.recorder),
@@ -49,7 +49,7 @@ class DiskEngine {
   void finish(DiskOp& op, int os_error);
   void end_direct_write(const DiskOp& op);
 
-  SubmissionRing& ring_;
+  RequestQueue& requests_;
   const std::uint32_t in_kernel_max_;
   obs::Histogram* const direct_write_times_;
   flight::CoreRecorder* const recorder_;

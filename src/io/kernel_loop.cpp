@@ -1,4 +1,5 @@
-// Implements KernelLoop by combining the ring, the disk and network engines, the timers and the wake-ups.
+// Implements KernelLoop by combining a request queue, the disk and network engines, the timers and the
+// wake-ups.
 #include "esc/io/kernel_loop.h"
 
 #include <poll.h>
@@ -13,6 +14,7 @@
 #include <utility>
 
 #include "disk_engine.h"
+#include "epoll_queue.h"
 #include "esc/base/assert.h"
 #include "esc/flight/core_recorder.h"
 #include "esc/io/disk_report.h"
@@ -38,17 +40,22 @@ Nanos read_clock(clockid_t clock) {
   return Nanos{time.tv_sec} * kSecond + time.tv_nsec;
 }
 
+std::unique_ptr<RequestQueue> make_request_queue(const LoopOptions& options, LoopStats& stats) {
+  if (options.backend == Backend::epoll) return std::make_unique<EpollQueue>(options, stats);
+  return std::make_unique<SubmissionRing>(options, stats);
+}
+
 class KernelLoopImpl final : public KernelLoop, public DiskReporter {
  public:
   explicit KernelLoopImpl(const LoopOptions& options)
       : options_(options),
         now_(read_clock(CLOCK_MONOTONIC)),
         timers_(options.timers_expected),
-        ring_(options_, stats_),
-        disk_(ring_, options_, stats_),
-        net_(ring_, timers_, options_, stats_) {}
+        requests_(make_request_queue(options_, stats_)),
+        disk_(*requests_, options_, stats_),
+        net_(*requests_, timers_, options_, stats_) {}
   ~KernelLoopImpl() override {
-    ring_.cancel_all();
+    requests_->cancel_all();
     if (wake_fd_ >= 0) ::close(wake_fd_);
   }
 
@@ -57,7 +64,7 @@ class KernelLoopImpl final : public KernelLoop, public DiskReporter {
   std::uint32_t poll(Nanos wait_until) override;
   void flush() override {
     if (port_ != nullptr) port_->flush();
-    ring_.submit();
+    requests_->submit();
   }
   // Busy polling in the kernel would not yield to the worker that completes a write; see spin_yield.
   bool polls_card() const override { return cards_.seen(now_) && disk_.writes_in_flight() == 0; }
@@ -66,7 +73,7 @@ class KernelLoopImpl final : public KernelLoop, public DiskReporter {
 
   // Disk
   void submit(DiskOp& op) override { disk_.submit(op); }
-  void register_memory(ByteSpan region) override { ring_.register_memory(region); }
+  void register_memory(ByteSpan region) override { requests_->register_memory(region); }
 
   DiskReport report_disk() const override;
 
@@ -151,9 +158,9 @@ class KernelLoopImpl final : public KernelLoop, public DiskReporter {
   bool had_work_ = false;  // the previous poll() handled an event
   int wake_fd_ = -1;
   std::uint64_t wake_value_ = 0;  // target of the eventfd read
-  // The engines are declared last, so they are destroyed before the ring and timers that they use.
+  // The engines are declared last, so they are destroyed before the queue and timers that they use.
   TimerHeap timers_;
-  SubmissionRing ring_;
+  const std::unique_ptr<RequestQueue> requests_;
   DiskEngine disk_;
   NetEngine net_;
   TcpTransport transport_{net_};
@@ -168,7 +175,7 @@ Status KernelLoopImpl::open() {
     return fail(Errc::invalid_argument,
                 "disk_ops_max must be positive and connections_max below " + std::to_string(kTagSlotsMax));
   }
-  if (Status status = ring_.open(); !status) return status;
+  if (Status status = requests_->open(); !status) return status;
   if (Status status = net_.open(); !status) return status;
   // The eventfd must be blocking, because io_uring returns EAGAIN instead of waiting with O_NONBLOCK.
   wake_fd_ = ::eventfd(0, EFD_CLOEXEC);
@@ -179,7 +186,7 @@ Status KernelLoopImpl::open() {
   listen_for_wakes();
   // A port without a descriptor would not be served while the kernel busy-polls.
   may_poll_cards_ = options_.poll_cards > 0 && (port_ == nullptr || port_->descriptor() >= 0) &&
-                    ring_.poll_cards(options_.poll_cards);
+                    requests_->poll_cards(options_.poll_cards);
   return {};
 }
 
@@ -190,13 +197,13 @@ DiskReport KernelLoopImpl::report_disk() const {
 }
 
 void KernelLoopImpl::listen_for_wakes() {
-  io_uring_prep_read(&ring_.next_sqe(make_tag(RequestKind::wake_event)), wake_fd_, &wake_value_,
+  io_uring_prep_read(&requests_->next_sqe(make_tag(RequestKind::wake_event)), wake_fd_, &wake_value_,
                      sizeof wake_value_, 0);
 }
 
 void KernelLoopImpl::listen_for_datagrams() {
   if (port_->descriptor() < 0 || std::exchange(listens_for_datagrams_, true)) return;
-  io_uring_prep_poll_add(&ring_.next_sqe(make_tag(RequestKind::port)), port_->descriptor(), POLLIN);
+  io_uring_prep_poll_add(&requests_->next_sqe(make_tag(RequestKind::port)), port_->descriptor(), POLLIN);
 }
 
 std::uint32_t KernelLoopImpl::take_datagrams() {
@@ -216,10 +223,12 @@ void KernelLoopImpl::wake() {
 }
 
 void KernelLoopImpl::wake_from(Loop& sender) {
+  const int target = requests_->message_target();
+  if (target < 0) return wake();
   // The cast is safe because all loops of a node come from create().
   auto& from = static_cast<KernelLoopImpl&>(sender);
-  io_uring_sqe& sqe = from.ring_.next_sqe(make_tag(RequestKind::wake_rejected, this));
-  io_uring_prep_msg_ring(&sqe, ring_.fd(), 0, make_tag(RequestKind::wake_message), 0);
+  io_uring_sqe& sqe = from.requests_->next_sqe(make_tag(RequestKind::wake_rejected, this));
+  io_uring_prep_msg_ring(&sqe, target, 0, make_tag(RequestKind::wake_message), 0);
   sqe.flags |= IOSQE_CQE_SKIP_SUCCESS;  // the sender gets a completion only on failure
   ++from.stats_.wakes_sent;
 }
@@ -261,22 +270,22 @@ Nanos KernelLoopImpl::submit_and_maybe_wait(Nanos wait_until, bool work_waits) {
       ++stats_.waits;
       if (port_ != nullptr) listen_for_datagrams();
       const bool naps = port_ != nullptr && port_->descriptor() < 0;
-      ring_.submit_and_wait(1 + net_.make_sends_quiet(), std::min(wait_ns, naps ? kNap : options_.sleep_max),
-                            disk_.in_flight() > 0);
+      requests_->submit_and_wait(1 + net_.make_sends_quiet(),
+                                 std::min(wait_ns, naps ? kNap : options_.sleep_max), disk_.in_flight() > 0);
       return start;
     }
   }
-  ring_.submit_and_collect();
+  requests_->submit_and_collect();
   return 0;
 }
 
 std::uint32_t KernelLoopImpl::dispatch_completions() {
   std::uint32_t count = 0;
   for (std::uint32_t batch = 0; batch < kBatchesPerPoll; ++batch) {
-    const std::span<const Completion> completions = ring_.take_completions();
+    const std::span<const Completion> completions = requests_->take_completions();
     for (const Completion& completion : completions) dispatch(completion);
     count += static_cast<std::uint32_t>(completions.size());
-    if (completions.size() < SubmissionRing::kBatch) break;
+    if (completions.size() < RequestQueue::kBatch) break;
   }
   return count;
 }

@@ -1,12 +1,12 @@
 #include "name_resolver.h"
 
 #include <netdb.h>
-#include <pthread.h>
-#include <sched.h>
 
 #include <algorithm>
 #include <atomic>
 #include <utility>
+
+#include "threads.h"
 
 namespace esc::io {
 
@@ -34,21 +34,10 @@ void* run_lookup(void* argument) {
   return nullptr;
 }
 
-bool start_thread(const std::shared_ptr<NameLookup>& lookup, const std::vector<std::uint32_t>& cpus) {
-  pthread_attr_t attributes;
-  if (::pthread_attr_init(&attributes) != 0) return false;
-  (void)::pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-  if (!cpus.empty()) {
-    cpu_set_t set;
-    CPU_ZERO(&set);
-    for (const std::uint32_t cpu : cpus) CPU_SET(cpu, &set);
-    (void)::pthread_attr_setaffinity_np(&attributes, sizeof set, &set);
-  }
+bool start_lookup(const std::shared_ptr<NameLookup>& lookup, const std::vector<std::uint32_t>& cpus) {
   auto argument = std::make_unique<std::shared_ptr<NameLookup>>(lookup);
-  pthread_t thread{};
-  const bool started = ::pthread_create(&thread, &attributes, run_lookup, argument.get()) == 0;
+  const bool started = start_thread(run_lookup, argument.get(), cpus, ThreadEnd::detached).has_value();
   if (started) (void)argument.release();  // the thread owns it now
-  (void)::pthread_attr_destroy(&attributes);
   return started;
 }
 
@@ -91,7 +80,7 @@ void NameResolver::ask(Entry& entry, Nanos now) {
   auto lookup = std::make_shared<NameLookup>();
   lookup->host = entry.host;
   entry.asked_at = now;
-  if (start_thread(lookup, cpus_)) {
+  if (start_lookup(lookup, cpus_)) {
     entry.asked = std::move(lookup);
   } else {
     entry.failure = Errc::busy;

@@ -56,8 +56,8 @@ std::uint64_t tag_of(RequestKind kind, const Connection& connection) {
 
 }  // namespace
 
-NetEngine::NetEngine(SubmissionRing& ring, TimerHeap& timers, const LoopOptions& options, LoopStats& stats)
-    : ring_(ring),
+NetEngine::NetEngine(RequestQueue& requests, TimerHeap& timers, const LoopOptions& options, LoopStats& stats)
+    : requests_(requests),
       timers_(timers),
       options_(options),
       stats_(stats),
@@ -87,9 +87,9 @@ NetEngine::~NetEngine() {
 }
 
 Status NetEngine::open() {
-  if (Status status = clients_.buffers.open(ring_); !status) return status;
-  if (Status status = short_buffers_.open(ring_); !status) return status;
-  return links_.buffers.open(ring_);
+  if (Status status = clients_.buffers.open(requests_); !status) return status;
+  if (Status status = short_buffers_.open(requests_); !status) return status;
+  return links_.buffers.open(requests_);
 }
 
 // --- listening ---
@@ -118,16 +118,15 @@ Result<std::uint16_t> NetEngine::listen(const std::string& host, std::uint16_t p
 }
 
 void NetEngine::arm_accept(Listener& listener) {
-  io_uring_prep_multishot_accept(&ring_.next_sqe(make_tag(RequestKind::accept, listener.index)), listener.fd,
-                                 nullptr, nullptr, SOCK_CLOEXEC);
+  io_uring_prep_multishot_accept(&requests_.next_sqe(make_tag(RequestKind::accept, listener.index)),
+                                 listener.fd, nullptr, nullptr, SOCK_CLOEXEC);
 }
 
 void NetEngine::stop_listening(bool for_links) {
   for (const auto& listener : listeners_) {
     if (listener->fd < 0 || listener->for_links != for_links) continue;
     timers_.disarm(listener->retry);
-    io_uring_sqe& sqe = ring_.next_sqe(make_tag(RequestKind::ignored));
-    io_uring_prep_cancel64(&sqe, make_tag(RequestKind::accept, listener->index), 0);
+    cancel(make_tag(RequestKind::accept, listener->index), listener->fd);
     ::shutdown(listener->fd, SHUT_RDWR);  // close() is not enough while the ring holds the socket
     ::close(listener->fd);
     listener->fd = -1;
@@ -196,7 +195,7 @@ std::expected<ConnectionId, Errc> NetEngine::connect(const std::string& host, st
 void NetEngine::prepare_connect(Connection& connection, const SocketAddress& address) {
   ESC_ASSERT(address.bytes <= sizeof connection.address);
   std::memcpy(&connection.address, &address.storage, address.bytes);
-  io_uring_prep_connect(&ring_.next_sqe(tag_of(RequestKind::connect, connection)), connection.fd,
+  io_uring_prep_connect(&requests_.next_sqe(tag_of(RequestKind::connect, connection)), connection.fd,
                         reinterpret_cast<const sockaddr*>(&connection.address), address.bytes);
   connection.connect_in_kernel = true;
 }
@@ -231,7 +230,7 @@ void NetEngine::complete_connect(const Completion& completion) {
 void NetEngine::arm_receive(Connection& connection) {
   ESC_ASSERT(!connection.receive_in_kernel);
   ESC_ASSERT(!connection.closing);
-  io_uring_sqe& sqe = ring_.next_sqe(tag_of(RequestKind::receive, connection));
+  io_uring_sqe& sqe = requests_.next_sqe(tag_of(RequestKind::receive, connection));
   io_uring_prep_recv_multishot(&sqe, connection.fd, nullptr, 0, 0);
   sqe.flags |= IOSQE_BUFFER_SELECT;
   sqe.buf_group = intake_of(connection).buffers.group();
@@ -243,7 +242,7 @@ void NetEngine::arm_receive(Connection& connection) {
 // Receives once into a small reserve buffer. Small requests are thus served even while other connections hold
 // all regular buffers for a long time.
 void NetEngine::arm_short_receive(Connection& connection) {
-  io_uring_sqe& sqe = ring_.next_sqe(tag_of(RequestKind::receive, connection));
+  io_uring_sqe& sqe = requests_.next_sqe(tag_of(RequestKind::receive, connection));
   io_uring_prep_recv(&sqe, connection.fd, nullptr, kShortReceiveBytes, 0);
   sqe.flags |= IOSQE_BUFFER_SELECT;
   sqe.buf_group = short_buffers_.group();
@@ -261,9 +260,14 @@ std::uint32_t NetEngine::first_loan(const Connection& connection) const {
   return connection.receives_short ? options_.receive_buffers : 0;
 }
 
+void NetEngine::cancel(std::uint64_t tag, int fd) {
+  io_uring_sqe& sqe = requests_.next_sqe(make_tag(RequestKind::ignored));
+  io_uring_prep_cancel64(&sqe, tag, 0);
+  sqe.fd = fd;  // for EpollQueue; io_uring ignores it
+}
+
 void NetEngine::cancel_receive(Connection& connection) {
-  io_uring_sqe& sqe = ring_.next_sqe(make_tag(RequestKind::ignored));
-  io_uring_prep_cancel64(&sqe, tag_of(RequestKind::receive, connection), 0);
+  cancel(tag_of(RequestKind::receive, connection), connection.fd);
 }
 
 void NetEngine::complete_receive(const Completion& completion) {
@@ -377,7 +381,7 @@ void NetEngine::begin_close(Connection& connection, Errc reason) {
   connection.close_reason = reason;
   if (connection.linked()) connection.unlink();  // from the buffer wait list or closed_
   if (connection.requests_in_kernel()) {
-    io_uring_sqe& sqe = ring_.next_sqe(make_tag(RequestKind::ignored));
+    io_uring_sqe& sqe = requests_.next_sqe(make_tag(RequestKind::ignored));
     io_uring_prep_cancel_fd(&sqe, connection.fd, IORING_ASYNC_CANCEL_ALL);
   }
   close_when_quiet(connection);

@@ -1,4 +1,4 @@
-// Implements connections with io_uring, using multishot accept and receive and one send at a time. Closing
+// Implements connections with multishot accept and receive and one send at a time. Closing
 // first cancels a connection's kernel requests, and calls on_closed() when they have completed.
 //
 // Only run_deferred() and try_detach() free a slot, so callbacks may safely call any other method.
@@ -12,12 +12,12 @@
 
 #include "connection_table.h"
 #include "esc/base/intrusive_list.h"
-#include "esc/io/net.h"
 #include "esc/io/kernel_loop.h"
+#include "esc/io/net.h"
 #include "name_resolver.h"
 #include "receive_buffers.h"
+#include "request_queue.h"
 #include "socket.h"
-#include "submission_ring.h"
 #include "timer_heap.h"
 
 namespace esc::io {
@@ -30,7 +30,7 @@ struct Link {
 
 class NetEngine {
  public:
-  NetEngine(SubmissionRing& ring, TimerHeap& timers, const LoopOptions& options, LoopStats& stats);
+  NetEngine(RequestQueue& requests, TimerHeap& timers, const LoopOptions& options, LoopStats& stats);
   NetEngine(const NetEngine&) = delete;
   NetEngine& operator=(const NetEngine&) = delete;
   ~NetEngine();
@@ -125,6 +125,7 @@ class NetEngine {
   void arm_any_receive(Connection& connection);
   void feed_starved();
   [[nodiscard]] std::uint32_t first_loan(const Connection& connection) const;
+  void cancel(std::uint64_t tag, int fd);
   void cancel_receive(Connection& connection);
   void load_pieces(Connection& connection, std::span<const iovec> pieces);
   void prepare_send(Connection& connection);
@@ -140,7 +141,7 @@ class NetEngine {
   void finish(Connection& connection);
   [[nodiscard]] Connection& owner_of(const Completion& completion);
 
-  SubmissionRing& ring_;
+  RequestQueue& requests_;
   TimerHeap& timers_;
   const LoopOptions& options_;
   LoopStats& stats_;

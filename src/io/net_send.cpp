@@ -92,7 +92,7 @@ void NetEngine::prepare_send(Connection& connection) {
   ESC_ASSERT(!connection.send_in_kernel);
   connection.send_in_kernel = true;
   ++stats_.send_ops;
-  io_uring_sqe& sqe = ring_.next_sqe(make_tag(RequestKind::send, connection.slot, connection.generation));
+  io_uring_sqe& sqe = requests_.next_sqe(make_tag(RequestKind::send, connection.slot, connection.generation));
   connection.zero_copy_in_kernel = wants_zero_copy(connection);
   if (connection.pieces_left <= 1 && !connection.zero_copy_in_kernel) {
     // An empty list becomes a zero-length send, so that it also completes through the loop.
@@ -116,16 +116,18 @@ void NetEngine::prepare_send(Connection& connection) {
 
 std::uint32_t NetEngine::make_sends_quiet() {
   std::uint32_t count = 0;
-  ring_.for_each_prepared([&](io_uring_sqe& sqe) {
-    if (tag_kind(sqe.user_data) != RequestKind::send) return;
-    Connection& connection = owner_of({.tag = sqe.user_data});
-    if (!connection.may_be_quiet || connection.zero_copy_in_kernel || connection.closing ||
-        !connection.handler->on_sent_may_wait())
-      return;
-    sqe.msg_flags = kQuietSendFlags;
-    connection.quiet = true;
-    ++count;
-  });
+  for (const std::span<io_uring_sqe> part : requests_.prepared()) {
+    for (io_uring_sqe& sqe : part) {
+      if (tag_kind(sqe.user_data) != RequestKind::send) continue;
+      Connection& connection = owner_of({.tag = sqe.user_data});
+      if (!connection.may_be_quiet || connection.zero_copy_in_kernel || connection.closing ||
+          !connection.handler->on_sent_may_wait())
+        continue;
+      sqe.msg_flags = kQuietSendFlags;
+      connection.quiet = true;
+      ++count;
+    }
+  }
   return count;
 }
 
@@ -133,7 +135,7 @@ void NetEngine::allow_zero_copy(ConnectionId id) {
   Connection* const connection = table_.find(id);
   if (connection == nullptr || connection->closing || connection->link == nullptr) return;
   connection->zero_copy =
-      options_.zero_copy_bytes_min > 0 && ring_.supports(IORING_OP_SENDMSG_ZC) &&
+      options_.zero_copy_bytes_min > 0 && requests_.supports(IORING_OP_SENDMSG_ZC) &&
       tcp_info_of(connection->fd).tcpi_min_rtt * kMicrosecond <= options_.zero_copy_round_trip_max;
 }
 

@@ -26,7 +26,7 @@ ReceiveBuffers::~ReceiveBuffers() {
   if (shared_ != nullptr) ::munmap(shared_, offered_ * sizeof(io_uring_buf));
 }
 
-Status ReceiveBuffers::open(SubmissionRing& ring) {
+Status ReceiveBuffers::open(RequestQueue& requests) {
   if (!std::has_single_bit(offered_) || count_ > kBuffersMax || buffer_bytes_ == 0) {
     return fail(Errc::invalid_argument, "the number of receive buffers must be a power of two of at most " +
                                             std::to_string(kBuffersMax) + " and their size positive");
@@ -37,11 +37,7 @@ Status ReceiveBuffers::open(SubmissionRing& ring) {
     return fail(Errc::no_space, "cannot allocate " + std::to_string(count_) + " receive buffers of " +
                                     std::to_string(buffer_bytes_) + " bytes: lower their number");
   }
-  io_uring_buf_reg registration{};
-  registration.ring_addr = reinterpret_cast<std::uintptr_t>(shared_);
-  registration.ring_entries = offered_;
-  registration.bgid = group_;
-  const int result = io_uring_register_buf_ring(&ring.raw(), &registration, 0);
+  const int result = requests.register_buffer_ring(group_, *shared_, offered_);
   if (result < 0) {
     return fail(Errc::unsupported,
                 std::string("cannot register the ring of receive buffers: ") + std::strerror(-result));

@@ -11,7 +11,7 @@
 
 #include "esc/base/bytes.h"
 #include "esc/base/result.h"
-#include "submission_ring.h"
+#include "request_queue.h"
 
 namespace esc::io {
 
@@ -26,7 +26,7 @@ class ReceiveBuffers {
   ReceiveBuffers& operator=(const ReceiveBuffers&) = delete;
   ~ReceiveBuffers();
 
-  [[nodiscard]] Status open(SubmissionRing& ring);
+  [[nodiscard]] Status open(RequestQueue& requests);
 
   [[nodiscard]] std::uint16_t group() const { return group_; }
   // Returns an upper bound on the number of buffers that the kernel can use now.

@@ -4,6 +4,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <bit>
 #include <cerrno>
 #include <cstdio>
@@ -40,28 +41,25 @@ bool kernel_is_at_least(int major, int minor) {
   return std::pair(found_major, found_minor) >= std::pair(major, minor);
 }
 
+constexpr const char* kAllowInContainer =
+    "in a container, use the seccomp profile of escd, which allows io_uring_setup, io_uring_enter and "
+    "io_uring_register";
+
 Status explain_setup_failure(int error) {
   const std::string reason = std::strerror(error);
   switch (error) {
-    case ENOSYS:
-      // Podman blocks io_uring by returning ENOSYS.
-      if (kernel_is_at_least(6, 1)) {
-        return fail(
-            Errc::unsupported,
-            "io_uring is hidden from this process (" + reason +
-                "), although the kernel has it: allow io_uring_setup, io_uring_enter and io_uring_register "
-                "in the container's seccomp profile, or start it with --security-opt seccomp=unconfined");
-      }
-      [[fallthrough]];
+    case ENOSYS:  // Podman's default seccomp profile returns this error
+      return fail(Errc::unsupported, "io_uring is hidden from this process or missing from the kernel (" +
+                                         reason + "): " + kAllowInContainer +
+                                         "; otherwise upgrade the kernel");
     case EINVAL:
-      return fail(Errc::unsupported, "io_uring with deferred task work needs Linux 6.1 or newer (" + reason +
-                                         "): upgrade the kernel");
+      return fail(Errc::unsupported, "the io_uring of this kernel lacks deferred task work (" + reason +
+                                         "): upgrade the kernel to Linux 6.1 or newer");
     case EPERM:
     case EACCES:
-      return fail(Errc::unsupported,
-                  "io_uring is forbidden (" + reason +
-                      "): set sysctl kernel.io_uring_disabled=0, and in a container allow the "
-                      "io_uring system calls in the seccomp profile");
+      return fail(Errc::unsupported, "io_uring is forbidden (" + reason +
+                                         "): set the sysctl kernel.io_uring_disabled=0; " +
+                                         kAllowInContainer);
     case ENOMEM:
       return fail(Errc::no_space,
                   "no memory for an io_uring (" + reason + "): raise RLIMIT_MEMLOCK or free memory");
@@ -163,6 +161,14 @@ io_uring_sqe& SubmissionRing::next_sqe(std::uint64_t tag) {
   return *sqe;
 }
 
+std::array<std::span<io_uring_sqe>, 2> SubmissionRing::prepared() {
+  const std::span all(ring_.sq.sqes, ring_.sq.ring_entries);
+  const std::span rest = all.subspan(ring_.sq.sqe_head & ring_.sq.ring_mask);
+  const std::size_t count = ring_.sq.sqe_tail - ring_.sq.sqe_head;
+  const std::size_t before_wrap = std::min(count, rest.size());
+  return {rest.first(before_wrap), all.first(count - before_wrap)};
+}
+
 // EINTR, EAGAIN, EBUSY and ETIME are transient, and the next iteration retries. EBADR is fatal because it
 // means that completions were lost (no memory for the overflow list).
 void SubmissionRing::check(int result) {
@@ -174,6 +180,12 @@ void SubmissionRing::check(int result) {
 void SubmissionRing::submit() {
   start();
   check(io_uring_submit(&ring_));
+}
+
+Status SubmissionRing::try_submit() {
+  start();
+  const int result = io_uring_submit_and_get_events(&ring_);
+  return result < 0 ? explain_setup_failure(-result) : Status();
 }
 
 void SubmissionRing::submit_and_collect() {
@@ -213,6 +225,15 @@ std::span<const Completion> SubmissionRing::take_completions() {
   io_uring_cq_advance(&ring_, count);
   stats_.completions += count;
   return {batch_.data(), count};
+}
+
+int SubmissionRing::register_buffer_ring(std::uint16_t group, io_uring_buf_ring& ring,
+                                         std::uint32_t entries) {
+  io_uring_buf_reg registration{};
+  registration.ring_addr = reinterpret_cast<std::uintptr_t>(&ring);
+  registration.ring_entries = entries;
+  registration.bgid = group;
+  return io_uring_register_buf_ring(&ring_, &registration, 0);
 }
 
 void SubmissionRing::cancel_all() {

@@ -9,68 +9,42 @@
 
 #include <array>
 #include <cstdint>
-#include <memory>
 #include <span>
 
-#include "esc/base/result.h"
 #include "esc/io/kernel_loop.h"
+#include "request_queue.h"
 
 namespace esc::io {
 
-struct Completion {
-  std::uint64_t tag = 0;
-  std::int32_t result = 0;
-  std::uint32_t flags = 0;
-};
-
-class SubmissionRing {
+class SubmissionRing final : public RequestQueue {
  public:
-  static constexpr std::uint32_t kBatch = 64;              // completions copied out at once
   static constexpr std::uint32_t kRegisteredRegions = 16;  // limit on registered memory regions
 
   SubmissionRing(const LoopOptions& options, LoopStats& stats) : options_(options), stats_(stats) {}
-  SubmissionRing(const SubmissionRing&) = delete;
-  SubmissionRing& operator=(const SubmissionRing&) = delete;
-  ~SubmissionRing();
+  ~SubmissionRing() override;
 
-  [[nodiscard]] Status open();
-  // Binds the ring to the calling thread. Later calls do nothing.
-  void start();
+  [[nodiscard]] Status open() override;
+  [[nodiscard]] io_uring_sqe& next_sqe(std::uint64_t tag) override;
+  [[nodiscard]] std::array<std::span<io_uring_sqe>, 2> prepared() override;
+  void submit() override;
+  // Reports a rejected submission instead of aborting.
+  [[nodiscard]] Status try_submit();
+  void submit_and_collect() override;
+  void submit_and_wait(std::uint32_t completions, Nanos wait_ns, bool for_disk) override;
+  [[nodiscard]] std::span<const Completion> take_completions() override;
+  [[nodiscard]] int register_buffer_ring(std::uint16_t group, io_uring_buf_ring& ring,
+                                         std::uint32_t entries) override;
+  [[nodiscard]] bool supports(unsigned opcode) const override;
 
-  // Returns a submission entry with its tag set, which the caller must fill immediately with an
-  // io_uring_prep_* helper. A full queue is submitted first.
-  [[nodiscard]] io_uring_sqe& next_sqe(std::uint64_t tag);
-
-  void submit();
-  // Submits any queued requests and lets the kernel run this ring's pending task work.
-  void submit_and_collect();
-  // Does the same, and waits in the same system call for up to `wait_ns`, until `completions` are available.
-  // If `for_disk` is true, the kernel may count the wait as iowait and keep the CPU frequency high.
-  void submit_and_wait(std::uint32_t completions, Nanos wait_ns, bool for_disk);
-  // Calls `visit` for each entry that was prepared since the last submission. `visit` may change the entry.
-  void for_each_prepared(auto visit) {
-    for (unsigned position = ring_.sq.sqe_head; position != ring_.sq.sqe_tail; ++position)
-      visit(ring_.sq.sqes[position & ring_.sq.ring_mask]);
-  }
-  // Returns up to kBatch completions. They are copies, so callbacks may submit new requests.
-  [[nodiscard]] std::span<const Completion> take_completions();
-
-  // Returns the buffer index for *_FIXED operations, or -1 if the range is not in registered memory.
-  [[nodiscard]] int registered_index(const void* data, std::uint64_t bytes) const;
-  void register_memory(ByteSpan region);
-
-  // Cancels all requests before teardown, so that the kernel stops using their memory.
-  void cancel_all();
-
-  // Makes each wait busy-poll the network cards for `time` first. Returns false if the kernel does not
-  // support it.
-  [[nodiscard]] bool poll_cards(Nanos time);
-
-  [[nodiscard]] bool supports(unsigned opcode) const;
-  [[nodiscard]] io_uring& raw() { return ring_; }
-  [[nodiscard]] int fd() const { return ring_.ring_fd; }
+  void register_memory(ByteSpan region) override;
+  [[nodiscard]] int registered_index(const void* data, std::uint64_t bytes) const override;
+  [[nodiscard]] bool poll_cards(Nanos time) override;
+  [[nodiscard]] int message_target() const override { return ring_.ring_fd; }
+  void cancel_all() override;
 
  private:
+  // Binds the ring to the calling thread. Later calls do nothing.
+  void start();
   void check(int result);
   void limit_workers();
 

@@ -568,6 +568,7 @@ Checks network_checks() {
   Settings local_udp = local;
   local_udp["tuning.net.datagram_path"] = "udp";
   return {
+      {"tuning.io_backend", "epoll", io::Backend::epoll, ESC_OBSERVE(node.loop().backend)},
       {"tuning.net.zero_copy_send", "auto", true, ESC_OBSERVE(node.loop().zero_copy_bytes_min > 0)},
       {"tuning.net.busy_poll",
        "off",

@@ -52,14 +52,30 @@ TEST(Requirements, a_good_machine_has_no_trouble) {
     EXPECT_EQ(finding.grade, Grade::good) << finding.says;
 }
 
-TEST(Requirements, old_kernels_and_forbidden_rings_are_failures) {
+TEST(Requirements, the_version_of_the_kernel_decides_nothing) {
   MachineFacts facts = good_machine();
-  facts.kernel = "5.10.0-28-amd64";
-  EXPECT_EQ(only_trouble(facts).grade, Grade::failure);
-  facts = good_machine();
-  facts.io_uring_error =
-      "io_uring is forbidden (Operation not permitted): set sysctl kernel.io_uring_disabled=0";
-  EXPECT_EQ(only_trouble(facts).fix, "set sysctl kernel.io_uring_disabled=0");
+  facts.kernel = "5.14.0-503.el9.x86_64";
+  for (const Finding& finding : evaluate_machine(needs_of(2), facts))
+    EXPECT_EQ(finding.grade, Grade::good) << finding.says;
+}
+
+TEST(Requirements, forbidden_io_uring_is_a_failure_only_if_the_setting_requires_it) {
+  MachineFacts facts = good_machine();
+  facts.io_uring_error = "io_uring is forbidden (Operation not permitted): set the sysctl";
+  facts.locked_bytes_max = 0;  // only io_uring locks memory
+  const Finding fallback = only_trouble(facts);
+  EXPECT_EQ(fallback.grade, Grade::advice);
+  EXPECT_EQ(fallback.event, kIoFallback);
+  EXPECT_EQ(fallback.fix, "set the sysctl");
+  EXPECT_TRUE(fallback.says.contains("more CPU time")) << fallback.says;
+  Requirements needs = needs_of(2);
+  needs.io_backend = IoChoice::io_uring;
+  const Finding required = evaluate_machine(needs, facts).at(1);
+  EXPECT_EQ(required.grade, Grade::failure);
+  EXPECT_EQ(required.fix, "set the sysctl; or set tuning.io_backend = \"auto\"");
+  needs.io_backend = IoChoice::epoll;
+  EXPECT_EQ(evaluate_machine(needs, facts).at(1).event, "epoll_chosen");
+  EXPECT_EQ(evaluate_machine(needs, good_machine()).at(1).event, "epoll_chosen");
 }
 
 TEST(Requirements, directories_that_do_not_last_are_a_risk) {

@@ -16,7 +16,14 @@
 
 namespace esc::io::test {
 
-inline std::unique_ptr<KernelLoop> make_loop(const LoopOptions& options = {}) {
+// tests/meson.build runs the tests of the io contracts once for each backend.
+inline Backend backend_under_test() {
+  const char* const name = std::getenv("ESC_TEST_BACKEND");
+  return name != nullptr && std::string_view(name) == "epoll" ? Backend::epoll : Backend::io_uring;
+}
+
+inline std::unique_ptr<KernelLoop> make_loop(LoopOptions options = {}) {
+  if (options.backend == Backend::io_uring) options.backend = backend_under_test();
   auto loop = KernelLoop::create(options);
   if (!loop) {
     ADD_FAILURE() << loop.error().message;

@@ -241,7 +241,8 @@ TEST(Wake, ring_messages_wake_sleeping_cores_through_the_mesh) {
   thread.join();
   EXPECT_LT(std::max(longest_sleep[0], longest_sleep[1]), kAwake)
       << "a wake-up was lost and the bounded sleep saved us";
-  EXPECT_GT(zero->stats().wakes_sent + one->stats().wakes_sent, 0u);
+  EXPECT_EQ(zero->stats().wakes_sent + one->stats().wakes_sent > 0,
+            backend_under_test() == Backend::io_uring);
 }
 
 // Wakes that cannot travel by ring (the target has not started) fall back to the eventfd.

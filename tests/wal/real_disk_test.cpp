@@ -1,4 +1,4 @@
-// The same log through io_uring on the file system of the build directory.
+// The same log through KernelLoop on the file system of the build directory.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "esc/io/posix_files.h"
-#include "esc/io/kernel_loop.h"
+#include "io/loop_fixture.h"
 #include "world.h"
 
 namespace esc::wal {
@@ -14,9 +14,7 @@ namespace {
 
 struct RealWorld {
   RealWorld() : directory(std::filesystem::current_path() / ("wal_test." + std::to_string(::getpid()))) {
-    auto created = io::KernelLoop::create({});
-    EXPECT_TRUE(created);
-    loop = std::move(*created);
+    loop = io::test::make_loop();
     options = World::small_options();
     options.directory = (directory / "group-5").string();
     options.segment_bytes = 1 * kMiB;

@@ -233,6 +233,8 @@ Json status_json(const Health& health) {
     json.set("certificate_end_ms", end == 0 ? Json() : Json(end));
     json.set("listener_certificates", listener_certificates_json(node));
     json.set("open_addresses", node.told == nullptr ? Json() : Json(node.told->message.open_addresses));
+    json.set("io_backend",
+             node.told == nullptr ? Json() : Json(node.told->message.uses_epoll ? "epoll" : "io_uring"));
     json.set("near_limits", limits_json(node));
     nodes.push(std::move(json));
   }

@@ -24,6 +24,7 @@
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
+#include "esc/host/requirements.h"
 #include "esc/oauth/issuer_config.h"
 #include "esc/tls/certificate_policy.h"
 #include "esc/tls/link_policy.h"
@@ -317,7 +318,8 @@ struct TuningConfig {
   topo::PinMode pin = topo::PinMode::prefer;
   topo::IdleStrategy idle = topo::IdleStrategy::adaptive;
   std::uint32_t idle_spin_us = 50;  // How long an idle core polls before it sleeps, if `idle` is `adaptive`.
-  topo::CpuSet cpu_list;            // empty = let the planner choose
+  host::IoChoice io_backend = host::IoChoice::automatic;
+  topo::CpuSet cpu_list;               // empty = let the planner choose
   topo::CpuSet housekeeping_cpu_list;  // empty = let the planner choose
   std::uint32_t retention_check_interval_ms = 30'000;
   MemoryTuning memory;

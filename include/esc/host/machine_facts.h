@@ -30,6 +30,10 @@ struct StoragePlace {
 enum class ClockState : std::uint8_t { synchronized, free, unknown };
 [[nodiscard]] ClockState read_clock_state();
 
+// Returns why this process cannot use io_uring, or an empty string. The probe runs once, so that all callers
+// get the same result.
+[[nodiscard]] const std::string& io_uring_error();
+
 struct MachineFacts {
   std::string kernel;                                // "6.1.0-18-amd64"
   std::string io_uring_error;                        // empty if io_uring works

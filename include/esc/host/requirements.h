@@ -4,12 +4,19 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include "esc/host/finding.h"
 #include "esc/host/machine_facts.h"
 
 namespace esc::host {
+
+// The values of tuning.io_backend.
+enum class IoChoice : std::uint8_t { automatic, io_uring, epoll };
+
+// The event of a node that falls back to epoll. The finding is only advice, but the node logs a warning.
+inline constexpr std::string_view kIoFallback = "io_uring_unavailable";
 
 // The resources that a node's configuration needs.
 struct Requirements {
@@ -20,10 +27,12 @@ struct Requirements {
   std::uint32_t files_per_core = 0;
   std::uint64_t locked_bytes = 0;
   std::uint64_t memory_bytes = 0;
+  IoChoice io_backend = IoChoice::automatic;
 };
 
 // Returns one finding for each requirement. The function reads nothing but its arguments.
 [[nodiscard]] std::vector<Finding> evaluate_machine(const Requirements& needs, const MachineFacts& facts);
+[[nodiscard]] bool uses_epoll(IoChoice choice, std::string_view io_uring_error);
 [[nodiscard]] Finding evaluate_clock(ClockState clock);
 
 }  // namespace esc::host

@@ -1,11 +1,11 @@
-// The production event loop of one core. It serves disk I/O, network I/O and timers with a single io_uring.
-// It requires Linux 6.1 or later, and create() reports any missing feature.
+// The production event loop of one core. It serves disk I/O, network I/O and timers with a single io_uring,
+// or with epoll and a thread pool where io_uring is not available.
 //
 // Threading: any thread may call create(). The first poll() binds the loop to the calling thread, which must
 // make all later calls, with three exceptions:
 // - Any thread or signal handler may call wake(), which makes one system call.
-// - wake_from() runs on the sender's thread. It adds a MSG_RING request to the sender's next
-//   submission and falls back to wake().
+// - wake_from() runs on the sender's thread. With io_uring, it adds a MSG_RING request to the sender's next
+//   submission. It falls back to wake().
 // - Any thread may read stats() after the loop has stopped.
 //
 // Memory: create() allocates everything except connection slots and long gather lists, which grow in slabs
@@ -41,7 +41,10 @@ namespace esc::io {
 
 class Port;
 
+enum class Backend : std::uint8_t { io_uring, epoll };
+
 struct LoopOptions {
+  Backend backend = Backend::io_uring;
   std::uint32_t submission_entries = 256;  // power of two
   // The size of the completion queue. It must be a power of two, and should be 4 to 8 times the usual number
   // of io_uring requests in flight.
@@ -130,6 +133,8 @@ struct LoopStats {
 class KernelLoop : public Loop {
  public:
   [[nodiscard]] static Result<std::unique_ptr<KernelLoop>> create(const LoopOptions& options);
+  // Tries the features that Backend::io_uring needs. The error names the cause and the fix.
+  [[nodiscard]] static Status probe_io_uring();
   // Returns true if the kernel supports LoopOptions::poll_cards.
   [[nodiscard]] static bool kernel_polls_cards();
 

@@ -121,6 +121,16 @@ struct LoopCallsTest : CallsTest {
   std::unique_ptr<KernelLoop> loop;
 };
 
+// The seam sees only its own thread. Here no thread can start, so the loop makes the disk calls itself.
+struct EpollDiskCallsTest : LoopCallsTest {
+  EpollDiskCallsTest() {
+    LoopOptions options = small_loop();
+    options.backend = Backend::epoll;
+    restart(options);
+    seam.fail("pthread_create", EAGAIN, {.times = kAlways});
+  }
+};
+
 // A listener, and an established connection that no error of another connection may disturb.
 struct NetCallsTest : LoopCallsTest {
   struct Client {
@@ -131,8 +141,9 @@ struct NetCallsTest : LoopCallsTest {
     int fd = -1;  // the loop's end
   };
 
-  NetCallsTest() {
+  explicit NetCallsTest(Backend backend = Backend::io_uring) {
     LoopOptions options = small_loop();
+    options.backend = backend;
     options.zero_copy_bytes_min = 1000;
     options.zero_copy_round_trip_max = 1000 * kSecond;
     options.recorder = &flight_recorder;

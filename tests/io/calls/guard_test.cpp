@@ -26,8 +26,9 @@ bool needs_no_wrapper(const std::string& name) {
       " bcmp dirfd free freeaddrinfo freeifaddrs gai_strerror getnameinfo gettid htonl htons inet_ntop "
       "inet_pton"
       " io_uring_free_probe io_uring_get_sqe io_uring_queue_exit memchr memcmp memcpy memmove memrchr memset"
-      " ntohl ntohs sscanf ";
-  return kNames.contains(" " + name + " ") || name.starts_with("pthread_attr_") || name.starts_with("str");
+      " ntohl ntohs pthread_join pthread_self pthread_setname_np sscanf ";
+  return kNames.contains(" " + name + " ") || name.starts_with("pthread_attr_") ||
+         name.starts_with("pthread_mutex_") || name.starts_with("str");
 }
 
 // The seam's names of the calls in a source text: "::fsync(" is "fsync", "io_uring_prep_fsync(" is "FSYNC".
@@ -73,7 +74,8 @@ TEST(CallsGuard, each_c_function_that_the_library_imports_is_wrapped) {
 
 TEST(CallsGuard, the_test_file_of_each_source_file_names_each_of_its_calls) {
   // The tests of a user of these headers cover their calls.
-  const std::map<std::string, std::string> users = {{"napi_watch", "kernel_loop"}, {"descriptor", "cards"}};
+  const std::map<std::string, std::string> users = {
+      {"napi_watch", "kernel_loop"}, {"descriptor", "cards"}, {"threads", "name_resolver"}};
   const std::string wrapped = file_text(calls_directory() / "../meson.build");
   int checked = 0;
   for (const auto& entry :

@@ -31,13 +31,5 @@ TEST_F(ReceiveBuffersCalls, each_failed_mapping_is_reported_as_a_lack_of_memory)
   EXPECT_TRUE(KernelLoop::create(small_loop()).error().message.contains("receive buffers"));
 }
 
-TEST_F(ReceiveBuffersCalls, each_rejected_registration_is_reported) {
-  int position = 0;
-  for (const int error : {EINVAL, ENOMEM, EEXIST}) {
-    seam.fail("io_uring_register_buf_ring", error, {.skip = position++});
-    expect_failure(KernelLoop::create(small_loop()), Errc::unsupported, error, "receive buffers");
-  }
-}
-
 }  // namespace
 }  // namespace esc::io::test

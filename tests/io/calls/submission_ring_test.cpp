@@ -65,12 +65,7 @@ TEST_F(SubmissionRingCalls, each_error_of_the_setup_has_its_own_advice) {
   expect_setup_failure(EMFILE, Errc::no_space, "RLIMIT_NOFILE");
   expect_setup_failure(ENFILE, Errc::no_space, "RLIMIT_NOFILE");
   expect_setup_failure(EOVERFLOW, Errc::io_error, "io_uring_setup failed");
-  report_kernel("6.1.0-13-amd64");
   expect_setup_failure(ENOSYS, Errc::unsupported, "seccomp");
-  report_kernel("5.15.0");
-  expect_setup_failure(ENOSYS, Errc::unsupported, "upgrade the kernel");
-  seam.fail("uname", EPERM);
-  expect_setup_failure(ENOSYS, Errc::unsupported, "upgrade the kernel");
 }
 
 TEST_F(SubmissionRingCalls, a_ring_that_lacks_a_required_feature_is_closed_again) {
@@ -107,6 +102,19 @@ TEST_F(SubmissionRingCalls, network_cards_are_not_polled_before_linux_6_11) {
   report_kernel("6.10.3", kAlways);
   EXPECT_FALSE(KernelLoop::kernel_polls_cards());
   EXPECT_EQ(seam.count("io_uring_register"), 0);
+}
+
+TEST_F(SubmissionRingCalls, network_cards_are_not_polled_if_the_version_is_unknown) {
+  seam.fail("uname", EPERM);
+  EXPECT_FALSE(KernelLoop::kernel_polls_cards());
+}
+
+TEST_F(SubmissionRingCalls, each_rejected_buffer_ring_is_reported) {
+  int position = 0;
+  for (const int error : {EINVAL, ENOMEM, EEXIST}) {
+    seam.fail("io_uring_register_buf_ring", error, {.skip = position++});
+    expect_failure(KernelLoop::create(small_loop()), Errc::unsupported, error, "receive buffers");
+  }
 }
 
 TEST_F(SubmissionRingCalls, polling_network_cards_depends_on_the_answer_of_the_kernel) {

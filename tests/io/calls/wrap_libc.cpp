@@ -1,6 +1,6 @@
 // The wrappers of libc. With _FILE_OFFSET_BITS=64 the symbols of many file functions end in "64". The
-// wrappers of open, ioctl and syscall have fixed parameters, which Linux passes in the same registers as
-// variadic ones.
+// wrappers of open, fcntl, ioctl and syscall have fixed parameters, which Linux passes in the same registers
+// as variadic ones.
 #include <arpa/inet.h>
 #include <dirent.h>
 #include <fcntl.h>
@@ -10,11 +10,13 @@
 #include <netdb.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/un.h>
 #include <sys/utsname.h>
 
@@ -49,6 +51,12 @@ struct AwaitedThread {
 
 }  // namespace
 
+std::string gather_text(const iovec* pieces, std::size_t count) {
+  std::string text;
+  for (std::size_t i = 0; i < count; ++i) text += (i == 0 ? "" : "+") + std::to_string(pieces[i].iov_len);
+  return text;
+}
+
 std::string address_text(const sockaddr* address) {
   std::array<char, INET6_ADDRSTRLEN> host{};
   if (address->sa_family == AF_INET) {
@@ -78,6 +86,14 @@ ESC_WRAP_LIBC(int, open64, (const char* path, int flags, mode_t mode), (path, fl
 ESC_WRAP_LIBC(ssize_t, pread64, (int fd, void* into, size_t bytes, off_t at), (fd, into, bytes, at), "pread", Fd{fd}, bytes, at)
 ESC_WRAP_LIBC(ssize_t, pwrite64, (int fd, const void* from, size_t bytes, off_t at), (fd, from, bytes, at), "pwrite", Fd{fd}, bytes, at)
 ESC_WRAP_LIBC(ssize_t, write, (int fd, const void* from, size_t bytes), (fd, from, bytes), "write", Fd{fd}, bytes)
+ESC_WRAP_LIBC(ssize_t, read, (int fd, void* into, size_t bytes), (fd, into, bytes), "read", Fd{fd}, bytes)
+ESC_WRAP_LIBC(ssize_t, preadv64v2, (int fd, const iovec* into, int count, off_t at, int flags), (fd, into, count, at, flags),
+              "preadv2", Fd{fd}, gather_text(into, count), at, flags)
+ESC_WRAP_LIBC(ssize_t, pwritev64v2, (int fd, const iovec* from, int count, off_t at, int flags), (fd, from, count, at, flags),
+              "pwritev2", Fd{fd}, gather_text(from, count), at, flags)
+ESC_WRAP_LIBC(int, sync_file_range, (int fd, off_t at, off_t bytes, unsigned flags), (fd, at, bytes, flags), "sync_file_range", Fd{fd}, at, bytes, flags)
+ESC_WRAP_LIBC(int, fcntl64, (int fd, int command, long argument), (fd, command, argument), "fcntl", Fd{fd}, command, static_cast<int>(argument))
+ESC_WRAP_LIBC(int, fdatasync, (int fd), (fd), "fdatasync", Fd{fd})
 ESC_WRAP_LIBC(int, fsync, (int fd), (fd), "fsync", Fd{fd})
 ESC_WRAP_LIBC(int, ftruncate64, (int fd, off_t bytes), (fd, bytes), "ftruncate", Fd{fd}, bytes)
 ESC_WRAP_LIBC(int, fallocate64, (int fd, int mode, off_t at, off_t bytes), (fd, mode, at, bytes), "fallocate", Fd{fd}, mode, at, bytes)
@@ -99,6 +115,10 @@ ESC_WRAP(-plain_result, int, posix_fadvise64, (int fd, off_t at, off_t bytes, in
          "posix_fadvise", Fd{fd}, at, bytes, advice)
 
 ESC_WRAP_LIBC(int, socket, (int family, int type, int protocol), (family, type, protocol), "socket", family, type)
+ESC_WRAP_LIBC(int, socketpair, (int family, int type, int protocol, int* pair), (family, type, protocol, pair), "socketpair", family, type)
+ESC_WRAP_LIBC(int, accept4, (int fd, sockaddr* from, socklen_t* bytes, int flags), (fd, from, bytes, flags), "accept4", Fd{fd}, flags)
+ESC_WRAP_LIBC(ssize_t, sendmsg, (int fd, const msghdr* message, int flags), (fd, message, flags),
+              "sendmsg", Fd{fd}, gather_text(message->msg_iov, message->msg_iovlen), flags)
 ESC_WRAP_LIBC(int, bind, (int fd, const sockaddr* to, socklen_t bytes), (fd, to, bytes), "bind", Fd{fd}, address_text(to))
 ESC_WRAP_LIBC(int, connect, (int fd, const sockaddr* to, socklen_t bytes), (fd, to, bytes), "connect", Fd{fd}, address_text(to))
 ESC_WRAP_LIBC(int, listen, (int fd, int backlog), (fd, backlog), "listen", Fd{fd}, backlog)
@@ -119,12 +139,17 @@ ESC_WRAP_LIBC(ssize_t, recvfrom, (int fd, void* into, size_t bytes, int flags, s
 ESC_WRAP_LIBC(int, ioctl, (int fd, unsigned long what, void* argument), (fd, what, argument), "ioctl", Fd{fd}, what)
 ESC_WRAP_LIBC(int, getifaddrs, (ifaddrs** list), (list), "getifaddrs")
 
+ESC_WRAP_LIBC(int, epoll_create1, (int flags), (flags), "epoll_create1", flags)
+ESC_WRAP_LIBC(int, epoll_ctl, (int epoll, int change, int fd, epoll_event* event), (epoll, change, fd, event),
+              "epoll_ctl", change, Fd{fd}, std::uint32_t{event->events})
+ESC_WRAP_LIBC(int, epoll_wait, (int epoll, epoll_event* events, int room, int milliseconds), (epoll, events, room, milliseconds),
+              "epoll_wait", milliseconds)
 ESC_WRAP_LIBC(int, eventfd, (unsigned value, int flags), (value, flags), "eventfd", value, flags)
 ESC_WRAP_LIBC(int, clock_getres, (clockid_t clock, timespec* step), (clock, step), "clock_getres", clock)
 ESC_WRAP_LIBC(int, uname, (utsname* name), (name), "uname")
 ESC_WRAP_LIBC(int, sched_yield, (), (), "sched_yield")
 ESC_WRAP_LIBC(long, syscall, (long number, long a, long b, long c, long d, long e, long f), (number, a, b, c, d, e, f),
-              "syscall", number == SYS_bpf ? "bpf" : number == SYS_capget ? "capget" : "other",
+              "syscall", number == SYS_bpf ? "bpf" : number == SYS_capget ? "capget" : number == SYS_epoll_pwait2 ? "epoll_pwait2" : "other",
               number == SYS_bpf ? Arg(static_cast<int>(a)) : Arg(""))
 // clang-format on
 

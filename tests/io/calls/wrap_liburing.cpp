@@ -23,13 +23,6 @@ std::string request_flags_text(const io_uring_sqe& sqe) {
   }
 }
 
-// The lengths of the pieces: "3+5+2".
-std::string gather_text(const iovec* pieces, std::size_t count) {
-  std::string text;
-  for (std::size_t i = 0; i < count; ++i) text += (i == 0 ? "" : "+") + std::to_string(pieces[i].iov_len);
-  return text;
-}
-
 // The arguments are in the order of the system call that does the same.
 Call describe_request(io_uring_sqe& sqe) {
   const std::string flags = request_flags_text(sqe);

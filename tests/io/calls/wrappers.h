@@ -22,6 +22,8 @@ struct Wrappers {
 };
 
 [[nodiscard]] std::string address_text(const sockaddr* address);
+// The lengths of the pieces: "3+5+2".
+[[nodiscard]] std::string gather_text(const iovec* pieces, std::size_t count);
 
 template <class... Values>
 [[nodiscard]] Call::Raw raw_of(Values... values) {

@@ -309,6 +309,7 @@ struct NodeStatusResponse {
   Array<Core> core_usage{};
   String console_listen{};  // the bind address; empty if the node does not serve the console
   bool console_tls = false;
+  bool uses_epoll = false;           // instead of io_uring
   std::int32_t sections = 0;         // the requested sections that this response has
   std::int32_t denied_sections = 0;  // the requested sections for which the client lacks permission
   Array<Setting> settings{};
@@ -375,6 +376,7 @@ struct NodeStatusResponse {
     field(38, "slow_causes", self.slow_causes, {.since = 0});
     field(39, "slow_timelines", self.slow_timelines, {.since = 0});
     field(40, "slow_topics", self.slow_topics, {.since = 0});
+    field(41, "uses_epoll", self.uses_epoll, {.since = 0});
   }
 };
 
