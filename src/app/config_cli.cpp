@@ -22,7 +22,8 @@ constexpr const char* kFooter = R"(Examples:
   escd tune plan
 
 Exit status: 0 success, 1 failure, 2 usage or configuration error.
-Precedence: defaults < profile < file < command line. See escd(8) and escd.toml(5).)";
+Precedence: defaults < profile < file < ESCD_* environment variables < command line.
+See escd(8) and escd.toml(5).)";
 
 // An option that is short for one configuration key.
 struct Shorthand {
@@ -53,6 +54,7 @@ constexpr Shorthand kShorthands[] = {
 struct Parsed {
   bool print_plan = false;
   bool check_config = false;
+  bool check_ready = false;
   bool print_config = false;
   std::string output = "table";
   std::string config_file;
@@ -121,13 +123,16 @@ void declare(CLI::App& app, Parsed& parsed) {
   auto* check = app.add_flag("--check-config", parsed.check_config, "Run the startup checks and exit");
   auto* print =
       app.add_flag("--print-config", parsed.print_config, "Print the effective configuration and exit");
+  auto* ready = app.add_flag("--check-ready", parsed.check_ready, "Exit with 0 if the running node is ready");
   plan->excludes(check)->excludes(print);
   check->excludes(print);
+  ready->excludes(plan)->excludes(check)->excludes(print);
   app.add_option("--force-sole-voter", parsed.force_cluster,
                  "Make this stopped node the only voter and exit; can lose data, see escd(8)")
       ->type_name("CLUSTER-ID")
       ->excludes(plan)
       ->excludes(check)
+      ->excludes(ready)
       ->excludes(print);
   app.add_subcommand("doctor", "Check whether this machine can run escd, and suggest fixes")
       ->fallthrough()
@@ -166,6 +171,7 @@ std::expected<CommandLine, CommandLineExit> parse_command_line(int argc, const c
   CommandLine command;
   if (parsed.print_plan) command.action = Action::print_plan;
   if (parsed.check_config) command.action = Action::check_config;
+  if (parsed.check_ready) command.action = Action::check_ready;
   if (parsed.print_config) command.action = Action::print_config;
   if (app.got_subcommand("doctor")) command.action = Action::doctor;
   if (app.count("--force-sole-voter") > 0) command.action = Action::force_sole_voter;
@@ -178,7 +184,8 @@ std::expected<CommandLine, CommandLineExit> parse_command_line(int argc, const c
     command.action = Action::tune;
     command.tune = parsed.tune;
   }
-  command.sources.only_shown = parsed.print_plan || parsed.print_config || command.action == Action::doctor;
+  command.sources.only_shown =
+      parsed.print_plan || parsed.print_config || parsed.check_ready || command.action == Action::doctor;
   command.confirmed_cluster = parsed.force_cluster;
   command.json = parsed.output == "json";
   if (app.count("--config") > 0) command.sources.config_file = parsed.config_file;

@@ -220,7 +220,7 @@ void check_cluster(const Config& config, Problems& problems) {
 }
 
 std::vector<std::string> config_warnings(const Config& config) {
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings = config.source_warnings;
   warn_of_listener_security(config, warnings);
   const ClusterConfig& cluster = config.cluster;
   if (!cluster.configured()) return warnings;

@@ -1,4 +1,4 @@
-// Merges the sources in their order: defaults, profile, file, command line.
+// Merges the sources in their order: defaults, profile, file, environment, command line.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -43,15 +43,11 @@ Result<std::string> read_file(const std::string& path, std::string_view what) {
   return text;
 }
 
-bool is_path(std::string_view profile) {
-  return profile.find('/') != std::string_view::npos || profile.ends_with(".toml");
-}
-
 // Applies a profile. It may set only tuning keys, and no addresses or directories.
 Status apply_profile(Config& config, const std::string& name) {
   std::string text;
   std::string origin;
-  if (is_path(name)) {
+  if (names_profile_file(name)) {
     auto file = read_file(name, "profile");
     if (!file) return std::unexpected(file.error());
     text = std::move(*file);
@@ -135,6 +131,10 @@ Status complete_cluster(Config& config, bool with_secrets) {
 
 }  // namespace
 
+bool names_profile_file(std::string_view profile) {
+  return profile.contains('/') || profile.ends_with(".toml");
+}
+
 Result<Config> load_config(const ConfigSources& sources) {
   Config config;
   std::string file_text;
@@ -151,7 +151,7 @@ Result<Config> load_config(const ConfigSources& sources) {
     if (setting.key == "profile") profile = setting.value;
   }
   if (sources.profile) profile = *sources.profile;
-  if (!is_path(profile)) profile = lower_case(strip_blanks(profile));
+  if (!names_profile_file(profile)) profile = lower_case(strip_blanks(profile));
   if (auto status = apply_profile(config, profile); !status) return std::unexpected(status.error());
   if (sources.config_file) {
     if (auto status = apply_config_text(config, file_text, *sources.config_file); !status) {
@@ -162,6 +162,7 @@ Result<Config> load_config(const ConfigSources& sources) {
     if (auto status = apply_override(config, setting); !status) return std::unexpected(status.error());
   }
   config.profile = profile;
+  config.source_warnings = sources.warnings;
   if (config.wal_dir.empty()) config.wal_dir = config.data_dir;
   if (auto status = complete_cluster(config, !sources.only_for_tuning); !status)
     return std::unexpected(status.error());

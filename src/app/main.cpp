@@ -1,4 +1,6 @@
 // The entry point of escd. It reads the configuration, assigns threads to CPUs, and runs the node.
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -13,6 +15,7 @@
 #include "esc/topo/placement.h"
 #include "forced_start.h"
 #include "preflight.h"
+#include "readiness_check.h"
 #include "tune.h"
 
 namespace {
@@ -34,14 +37,21 @@ bool start_would_succeed(const esc::app::Config& config, const esc::topo::Topolo
   return findings.empty();
 }
 
+int report_readiness(const esc::app::Config& config) {
+  const esc::Status ready = esc::app::check_ready(config);
+  print(ready ? stdout : stderr, ready ? "escd: the node is ready" : "escd: " + ready.error().message);
+  return ready ? 0 : 1;
+}
+
 int run(int argc, char** argv) {
   namespace app = esc::app;
   namespace topo = esc::topo;
-  const auto command = app::parse_command_line(argc, argv);
+  auto command = app::parse_command_line(argc, argv);
   if (!command) {
     print(command.error().code == 0 ? stdout : stderr, command.error().text);
     return command.error().code;
   }
+  app::add_environment(command->sources, environ);
   if (command->action == app::Action::tune) return app::run_tune(*command);
   const auto config = app::load_config(command->sources);
   if (!config) {
@@ -56,6 +66,7 @@ int run(int argc, char** argv) {
     print(stdout, app::format_config(*config, changed.value_or(std::vector<app::ChangedSetting>())));
     return 0;
   }
+  if (command->action == app::Action::check_ready) return report_readiness(*config);
   if (command->action == app::Action::force_sole_voter)
     return app::force_sole_voter(*config, command->confirmed_cluster);
   topo::take_isolated_cpus();

@@ -30,10 +30,6 @@ host::TuningTarget tuning_target(const Config& config, const topo::Topology& top
           .wal_dir = config.wal_dir};
 }
 
-bool names_profile_file(const std::string& profile) {
-  return profile.contains('/') || profile.ends_with(".toml");
-}
-
 std::vector<std::string> encode_tuning_sources(const ConfigSources& sources) {
   std::vector<std::string> pairs;
   if (sources.config_file) pairs.push_back(source_pair("config", *sources.config_file));

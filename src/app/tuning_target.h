@@ -10,8 +10,6 @@ namespace esc::app {
 [[nodiscard]] host::TuningTarget tuning_target(const Config& config, const topo::Topology& topology,
                                                const topo::Plan& plan);
 
-[[nodiscard]] bool names_profile_file(const std::string& profile);
-
 // Returns the sources as KEY=VALUE pairs with absolute paths. It omits the keys that do not affect tuning,
 // which include all secrets.
 [[nodiscard]] std::vector<std::string> encode_tuning_sources(const ConfigSources& sources);

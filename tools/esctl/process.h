@@ -37,6 +37,7 @@ struct ProcessIdentity {
 [[nodiscard]] Status write_pid_file(const std::string& path, const ProcessIdentity& process);
 
 // Starts `program` in a new session, with stdin from /dev/null, and stdout and stderr appended to `log_path`.
+// The program inherits no ESCD_ variables, which would override the configuration file of a local node.
 // Fails with Errc::closed if the program exits immediately.
 [[nodiscard]] Result<ProcessIdentity> start_detached(const std::string& program,
                                                      const std::vector<std::string>& arguments,

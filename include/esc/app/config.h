@@ -2,10 +2,10 @@
 // the parts that they need. escd.toml(5) describes every key.
 //
 // The sources, in increasing order of precedence, are the built-in defaults, the profile
-// (tuning/<name>.toml), the configuration file and the command line. Most keys are named after their fields.
-// For example, `config.tuning.wal.segment_bytes` is `segment_bytes` under `[tuning.wal]`. A plain integer has
-// the unit in the key's name, and text with a unit ("64MiB", "10ms", "7d") is also accepted. The keys in
-// esc/base/setting_aliases.h have two names.
+// (tuning/<name>.toml), the configuration file, environment variables and the command line. Most keys are
+// named after their fields. For example, `config.tuning.wal.segment_bytes` is `segment_bytes` under
+// `[tuning.wal]`. A plain integer has the unit in the key's name, and text with a unit ("64MiB", "10ms",
+// "7d") is also accepted. The keys in esc/base/setting_aliases.h have two names.
 //
 // After load_config() succeeds, all fields are in range and consistent with each other, so other modules do
 // not check them again.
@@ -369,13 +369,15 @@ struct Config {
   TopicDefaults topics;
   TuningConfig tuning;
   LogConfig log;
+  std::vector<std::string> source_warnings;  // see ConfigSources::warnings
 };
 
 [[nodiscard]] topo::PlacementRequest placement_request(const Config& config);
 // Returns the address on which this node listens for other nodes, or nullopt for a single node.
 [[nodiscard]] std::optional<HostPort> peer_listen_address(const Config& config);
 
-// One setting from the command line. `origin` is the option that set it, such as "--cores".
+// One setting from the command line or the environment. `origin` is the option or variable, such as
+// "--cores".
 struct Override {
   std::string key;    // the full path, such as "tuning.cores"
   std::string value;  // as in a file, without quotes
@@ -391,7 +393,14 @@ struct ConfigSources {
   // Only the directories and the CPU placement are used, so secret files are not read and validate() is not
   // called.
   bool only_for_tuning = false;
+  std::vector<std::string> warnings{};  // one sentence for each environment variable that was ignored
 };
+
+// Returns the environment variable of a key, such as ESCD_KAFKA_LISTEN for kafka.listen.
+[[nodiscard]] std::string variable_name(std::string_view key);
+// Adds the ESCD_ variables of `environment`, a null-terminated list like environ(7). The options that are
+// already in `sources` take precedence.
+void add_environment(ConfigSources& sources, const char* const* environment);
 
 // Reads, merges and validates the sources. The error message has one line for each problem, with the file,
 // line, key, value and accepted values.
@@ -419,6 +428,8 @@ struct ChangedSetting {
 [[nodiscard]] std::string format_config(const Config& config,
                                         const std::vector<ChangedSetting>& changed = {});
 
+// Returns true if the value of `profile` is a path, and false if it names a built-in profile.
+[[nodiscard]] bool names_profile_file(std::string_view profile);
 [[nodiscard]] std::vector<std::string_view> builtin_profile_names();
 [[nodiscard]] std::optional<std::string_view> builtin_profile(std::string_view name);
 
@@ -426,6 +437,7 @@ enum class Action : std::uint8_t {
   run,
   print_plan,
   check_config,
+  check_ready,
   print_config,
   force_sole_voter,
   doctor,
