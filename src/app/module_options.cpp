@@ -290,6 +290,7 @@ http::SiteOptions site_options(const Config& config, const NodeIdentity& identit
   options.consumer_idle = Nanos{config.http.consumer_idle_ms} * kMillisecond;
   options.tls = config.admin.tls;
   options.kafka_tls = config.kafka.tls;
+  options.advertised_address = to_string(advertised_address(config));
   options.administrator_groups = administrator_groups(config);
   options.topic_keys = broker::topic_key_help();
   options.sso_session_ms = config.oauth.session_ms;

@@ -27,8 +27,9 @@ Task<Result<std::unique_ptr<KafkaLink>>> Connector::open(std::string address, Ca
 Task<Result<std::unique_ptr<KafkaLink>>> Connector::open_by(bool tls, const std::string& address,
                                                             const Caller& caller, Nanos timeout,
                                                             std::string_view token_failure) {
+  const std::string route = !address.empty() && address == options_.advertised_address ? own_address() : "";
   for (std::size_t secret = 0;; ++secret) {
-    auto link = std::make_unique<KafkaLink>(context_, address);
+    auto link = std::make_unique<KafkaLink>(context_, address, route);
     std::optional<ops::NodeKey> key;
     if (tls) key = {.keys = &*keys_, .previous = secret > 0};
     Status status = co_await link->open(timeout, key);

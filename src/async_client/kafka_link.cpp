@@ -15,8 +15,10 @@ using Transferred = Result<std::size_t>;
 
 }  // namespace
 
-KafkaLink::KafkaLink(boost::asio::io_context& context, std::string address)
-    : address_(std::move(address)), socket_(context, address_), request_tracker_(auth::kNodeClientId) {}
+KafkaLink::KafkaLink(boost::asio::io_context& context, std::string address, const std::string& route)
+    : address_(std::move(address)),
+      socket_(context, route.empty() ? address_ : route),
+      request_tracker_(auth::kNodeClientId) {}
 
 Task<Status> KafkaLink::connect(Nanos time_limit) {
   if (!address_.contains(':'))

@@ -28,6 +28,9 @@ struct ConnectorOptions {
   std::string secret{};  // without a secret, connections have neither TLS nor authentication
   std::string previous_secret{};
   bool tls = false;  // this node's kafka.tls
+  // The address of this node in metadata. Behind NAT, as in a container, the node cannot connect to it, and
+  // uses own_address instead.
+  std::string advertised_address{};
 };
 
 class Connector {

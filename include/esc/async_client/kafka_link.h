@@ -35,8 +35,9 @@ struct KafkaCredentials {
 
 class KafkaLink {
  public:
-  // `address` is HOST:PORT or [IPV6]:PORT.
-  KafkaLink(boost::asio::io_context& context, std::string address);
+  // `address` is HOST:PORT or [IPV6]:PORT. If `route` is not empty, the link reaches the broker at that
+  // address.
+  KafkaLink(boost::asio::io_context& context, std::string address, const std::string& route = {});
   KafkaLink(const KafkaLink&) = delete;
   KafkaLink& operator=(const KafkaLink&) = delete;
 

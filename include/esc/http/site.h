@@ -51,7 +51,8 @@ struct SiteOptions {
   std::string cluster_id{};                           // the id that Kafka clients see
   // Returns the address of this node's Kafka listener, or an empty string while the node starts.
   std::function<std::string()> kafka_address;
-  bool kafka_tls = false;  // true if the Kafka listener uses TLS
+  std::string advertised_address{};  // the address that the node advertises for that listener
+  bool kafka_tls = false;            // true if the Kafka listener uses TLS
   // The cluster secret, from which auth::node_access derives the credentials for connections to brokers.
   // `previous_secret` is set only during a rotation, to reach nodes that do not have the new secret yet.
   std::string secret{};
