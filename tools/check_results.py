@@ -11,6 +11,7 @@ ALLOWED_SKIPS = [
     r"e2e: startup/.*: port 9092 (is|was) taken",   # another server of this machine has it
     r"e2e: proxies/traefik.*comes with micromamba",  # Debian has no Traefik
     r"package: bookworm.*: what Debian \d+ builds needs newer libraries",
+    r"package: .*: only Debian 12 builds a portable archive",
 ]
 
 

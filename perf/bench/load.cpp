@@ -2,6 +2,7 @@
 
 #include <sys/epoll.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -199,7 +200,11 @@ void LoadThread::wait_and_receive(Nanos until) {
   epoll_event events[kEventsPerWait];
   const Nanos left = std::clamp<Nanos>(until - monotonic_nanos(), 0, kLongestWait);
   const timespec timeout{.tv_sec = 0, .tv_nsec = plan_.options->spin ? 0 : left};
-  const int ready = ::epoll_pwait2(epoll_, events, kEventsPerWait, &timeout, nullptr);
+  // glibc 2.34 has no wrapper for this call.
+  long ready = ::syscall(SYS_epoll_pwait2, epoll_, events, kEventsPerWait, &timeout, nullptr, 0);
+  // Older kernels and seccomp profiles reject it. The timeout is rounded down, so that no send is late.
+  if (ready < 0 && errno != EINTR)
+    ready = ::epoll_wait(epoll_, events, kEventsPerWait, static_cast<int>(timeout.tv_nsec / kMillisecond));
   if (ready <= 0) return;
   const Nanos now = monotonic_nanos();
   for (int i = 0; i < ready && !ended_; ++i) {

@@ -6,6 +6,8 @@
 #include <mntent.h>
 #include <sys/mount.h>
 #include <sys/statfs.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -55,9 +57,12 @@ std::string kernel_cpu_list(const topo::CpuSet& cpus) {
 Status set_mount_option(const Machine& machine, const std::string& point, const std::string& option) {
   if (!belongs_to_kernel(machine.root() + "/proc/self/mounts"))
     return fail(Errc::unsupported, "a copy has no mounted file systems");
-  const io::Descriptor context(::fspick(AT_FDCWD, point.c_str(), FSPICK_CLOEXEC));
-  if (!context.valid() || ::fsconfig(context.get(), FSCONFIG_SET_FLAG, option.c_str(), nullptr, 0) != 0 ||
-      ::fsconfig(context.get(), FSCONFIG_CMD_RECONFIGURE, nullptr, nullptr, 0) != 0)
+  // glibc 2.34 has no wrappers for these calls.
+  const io::Descriptor context(
+      static_cast<int>(::syscall(SYS_fspick, AT_FDCWD, point.c_str(), FSPICK_CLOEXEC)));
+  if (!context.valid() ||
+      ::syscall(SYS_fsconfig, context.get(), FSCONFIG_SET_FLAG, option.c_str(), nullptr, 0) != 0 ||
+      ::syscall(SYS_fsconfig, context.get(), FSCONFIG_CMD_RECONFIGURE, nullptr, nullptr, 0) != 0)
     return std::unexpected(system_error("cannot remount " + point));
   return {};
 }

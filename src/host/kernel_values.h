@@ -18,8 +18,8 @@ struct Mount {
   std::string type;
   bool discard = false;
 };
-// Returns the mount that contains `directory`. Of nested mounts of one device it returns the outermost, so
-// that the bind mounts in the sandbox of escd.service do not change the result.
+// Returns the mount that contains `directory`. If one device has nested mounts, the function returns the
+// outermost one, so that the bind mounts in the sandbox of escd.service do not change the result.
 [[nodiscard]] std::optional<Mount> find_mount(const Machine& machine, const std::string& directory);
 
 // A CPU mask is hexadecimal, with a comma between words of 32 bits.

@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 """Installs the Debian package in bare roots of Debian 12 and 13, and uses it there as an operator does. "console" builds the
-console there with the Node.js of Debian 12.
+console there with the Node.js of Debian 12. The other tests cover the portable archive and the container image.
 
-  tools/package/test.py [bookworm|trixie|console|manuals]...     everything without arguments
+  tools/package/test.py [bookworm|trixie|console|manuals|archive-symbols|archive-service|image|image-confined|compose|stateful-set]...
+                                                  everything without arguments
+  tools/package/test.py image-from-source         compiles the image, which takes a quarter of an hour
 
 In each root systemd is process 1, in namespaces of its own: no service and no port of this machine is touched. What is
 slow to make, the bare roots, is kept in build/package. The last line is 'N passed, N failed, N skipped'; exit code 1 when
@@ -18,7 +20,9 @@ import time
 from functools import cache, partial
 from pathlib import Path
 
+from archive_tests import test_archive_service, test_archive_symbols
 from console_build import test_console
+from image_tests import test_compose, test_image, test_image_confined, test_image_from_source, test_stateful_set
 from machine import PACKAGES, ROOT, Machine, Unavailable, output, root_for, started
 
 RELEASES = {"bookworm": 12, "trixie": 13}
@@ -212,8 +216,11 @@ def test_package(release: str) -> None:
 
 
 def main() -> int:
-    tests = {release: partial(test_package, release) for release in RELEASES} | {"console": test_console, "manuals": test_manuals}
+    tests = {release: partial(test_package, release) for release in RELEASES} | {
+        "console": test_console, "manuals": test_manuals, "archive-symbols": test_archive_symbols, "archive-service": test_archive_service,
+        "image": test_image, "image-confined": test_image_confined, "compose": test_compose, "stateful-set": test_stateful_set}
     chosen = sys.argv[1:] or list(tests)
+    tests["image-from-source"] = test_image_from_source
     if not tests.keys() >= set(chosen):
         print(__doc__, file=sys.stderr)
         return 2

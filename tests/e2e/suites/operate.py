@@ -242,6 +242,7 @@ def the_page_can_be_followed_word_for_word(context: Context) -> None:
     operator = Operator(servers, package, old_package)
     install_as_the_readme_says(operator)
     sections = [section for page in PAGES for section in sections_of(page)]
+    sections.remove("Portable archive")  # tools/package/archive_tests.py follows this section
     # Decommissioning leaves two nodes, so it runs just before a section that installs a new cluster.
     sections.remove(DECOMMISSION)
     sections.insert(sections.index("Upgrade"), DECOMMISSION)
