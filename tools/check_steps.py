@@ -140,7 +140,8 @@ class Check:
                  "replay: build/release/escsim --seed S --logs; an injected bug: --seed S --inject NAME", 25, ("release",)),
             Step("released", "the earlier releases from git history, for the upgrade tests", build_released,
                  "reproduce with: tools/build released-VERSION; in a shallow clone first: git fetch --unshallow", 15),
-            Step("package", "the Debian package under systemd in bare Debian 12 and 13; the console built by Debian 12's Node.js; "
+            Step("package", "the Debian package and the portable archive under systemd in bare roots; the container image under Podman; "
+                 "the console built by Debian 12's Node.js; "
                  "the commands of the operator guides on four servers; upgrades from earlier releases", self.package,
                  "to run one test: tools/package/test.py bookworm; tests/e2e/run --filter operate --filter upgrade", 25, ("release", "released"),
                  waits=True),
@@ -160,6 +161,14 @@ class Check:
                  "to check one file: clang-tidy-19 -p build/tsan FILE", 25),
             Step("exhaustive", "WALs and Raft groups after thousands of crashes, and with each byte damaged", run_exhaustive,
                  "to run one test: ESC_LONG=1 build/release/tests/exhaustive --gtest_filter=...", 60, ("release",)),
+            Step("image-build", "the container image, compiled from the sources in a bare root",
+                 lambda r: run_counted(r, "package", "tools/package/test.py", "image-from-source"),
+                 "reproduce with: tools/package/test.py image-from-source", 30),
+            Step("arm64-build", "the programs and unit tests for arm64 (g++); warnings are errors", build("arm64"),
+                 "reproduce with: tools/build --werror arm64", 30),
+            Step("arm64", "unit tests, seeds, data from x86-64 and a failover in QEMU, with pages of 4 and 16 KiB",
+                 lambda r: run_counted(r, "arm64", "tools/arm64/test.py"), "reproduce with: tools/arm64/test.py --filter NAME", 60,
+                 ("release", "arm64-build")),
             Step("stress", f"new and changed end-to-end tests, {STRESS_ROUNDS} times each under CPU load", self.stress,
                  f"to run one test: tests/e2e/run --filter NAME --repeat {STRESS_ROUNDS} --busy {JOBS} --keep", 25, ("release",), waits=True),
         ]
@@ -169,7 +178,7 @@ SCOPES = {
     "short": (SHORT, "the short check (default)"),
     "rest": (REST, "the steps that --all adds to the short check"),
     "all": (SHORT + REST, "everything that must pass before a merge"),
-    "long": ([*SHORT, *REST, "exhaustive"], "--all with every client and more rounds; takes hours"),
+    "long": ([*SHORT, *REST, "exhaustive", "image-build", "arm64-build", "arm64"], "--all with every client and more rounds; takes hours"),
     "changed": ([*SHORT, "tidy"], "the short check and the slow unit tests, as far as the change can affect them, and clang-tidy"),
     "stress": (["stress"], f"new and changed end-to-end tests, {STRESS_ROUNDS} times each under CPU load"),
 }

@@ -42,7 +42,8 @@ std::optional<int> take_fraction(std::string_view& text) {
 std::optional<int> parse_utc_offset(std::string_view text) {
   if (text == "Z" || text == "z") return 0;
   const int sign = text.starts_with('-') ? -1 : 1;
-  const auto hours = take(text, "+-") ? take_number(text, 2) : std::nullopt;
+  if (!take(text, "+-")) return std::nullopt;
+  const auto hours = take_number(text, 2);
   const auto minutes = take(text, ":") || !text.empty() ? take_number(text, 2) : 0;
   if (!hours || !minutes || !text.empty() || *hours > 23 || *minutes > 59) return std::nullopt;
   return sign * (*hours * 60 + *minutes);

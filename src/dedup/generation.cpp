@@ -66,8 +66,8 @@ void Generation::index(Id id, std::uint32_t position) {
   const std::uint64_t cell = (fragment << kPositionBits) | position;
   const std::uint8_t tag = tag_of(id);
   for (std::size_t at = table.home(id.high);; at = table.next(at)) {
-    const __m128i tags = table.group(at);
-    for (unsigned match = matching(tags, tag); match != 0; match &= match - 1) {
+    const TagGroup tags = table.group(at);
+    for (unsigned match = tags.matching(tag); match != 0; match &= match - 1) {
       std::uint64_t& here = table.cells[at + static_cast<unsigned>(std::countr_zero(match))];
       if (here >> kPositionBits != fragment || entry(position_of(here))->id != id) continue;
       here = cell;

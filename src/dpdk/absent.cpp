@@ -5,9 +5,10 @@ namespace esc::dpdk {
 namespace {
 
 auto absent() {
-  return fail(Errc::unsupported,
-              "this escd was built without DPDK: set tuning.net.datagram_path = \"xdp\", or install "
-              "libdpdk-dev and rebuild in an empty build directory");
+  return fail(
+      Errc::unsupported,
+      "this escd was built without DPDK: set tuning.net.datagram_path = \"xdp\", or, on x86-64, install "
+      "libdpdk-dev and rebuild in an empty build directory");
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 # DPDK is linked from selected static archives, because its shared libraries differ between Debian releases and it has hundreds of drivers.
-dep_dpdk = dependency('libdpdk', version: '>=22.11', required: get_option('dpdk'))
+dpdk_wanted = get_option('dpdk').require(host_machine.cpu_family() == 'x86_64', error_message: 'escd supports DPDK only on x86-64')
+dep_dpdk = dependency('libdpdk', version: '>=22.11', required: dpdk_wanted)
 module_needs = ['base', 'io']
 module_sources = files('absent.cpp')
 if dep_dpdk.found()

@@ -182,7 +182,9 @@ TEST_F(TopicCodec, the_longest_messages_are_packed_anew) {
     const ByteView plain = builder.finish();
     world.ask_produce(compressed(Codec::zstd, plain), {"t"});
     ASSERT_EQ(world.produced().error_code, wanted) << megabytes;
-    if (wanted == ErrorCode::none) EXPECT_EQ(records_of(stored(world, "t", 0)), records_of(plain));
+    if (wanted == ErrorCode::none) {
+      EXPECT_EQ(records_of(stored(world, "t", 0)), records_of(plain));
+    }
   }
 }
 

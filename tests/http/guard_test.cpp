@@ -116,8 +116,8 @@ TEST(Guard, where_a_login_is_needed_only_the_login_page_is_open) {
 TEST(Guard, a_cookie_changes_only_what_the_console_changes) {
   const Access access{.read = true, .changes = true};
   const auto status = [&](Effect effect, Proof proof, bool by_console) {
-    const ops::HttpRequest asked =
-        by_console ? request({{std::string(kConsoleField), "1"}}, "POST") : request({}, "POST");
+    ops::HttpRequest asked = request({}, "POST");
+    if (by_console) asked.fields.push_back({std::string(kConsoleField), "1"});
     return status_of(missing_credentials_error(access, asked, effect, proof));
   };
   EXPECT_EQ(status(Effect::reads, Proof::cookie, false), 200u) << "WebSockets send no fields of their own";

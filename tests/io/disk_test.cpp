@@ -262,11 +262,12 @@ TEST(Disk, what_is_synced_uncached_leaves_the_page_cache_but_for_the_rest_of_the
   if (filesystem.f_type == TMPFS_MAGIC) GTEST_SKIP() << "a tmpfs is the page cache";
   auto loop = make_loop();
   const FileHandle file = open_file(*loop, directory / "a", {.write = true, .create = true});
-  const AlignedBytes bytes(4 * kBlockBytes, 5);
+  const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  const AlignedBytes bytes(4 * page_bytes, 5);
   DiskOp op;
   // One by one: what is written at once may be cached as one piece.
-  for (std::uint64_t at = 0; at < bytes.span().size(); at += kBlockBytes) {
-    set_transfer(op, DiskOp::Kind::write, file, at, bytes.span().subspan(at, kBlockBytes));
+  for (std::uint64_t at = 0; at < bytes.span().size(); at += page_bytes) {
+    set_transfer(op, DiskOp::Kind::write, file, at, bytes.span().subspan(at, page_bytes));
     ASSERT_EQ(run_op(*loop, op).error, Errc::ok);
   }
   void* const view = ::mmap(nullptr, bytes.span().size(), PROT_READ, MAP_SHARED, file.fd, 0);
@@ -282,8 +283,8 @@ TEST(Disk, what_is_synced_uncached_leaves_the_page_cache_but_for_the_rest_of_the
   op.kind = DiskOp::Kind::sync_data;
   op.file = file;
   op.uncached = true;
-  op.offset = kBlockBytes;
-  op.length = std::uint64_t{2} * kBlockBytes;
+  op.offset = page_bytes;
+  op.length = 2 * page_bytes;
   ASSERT_EQ(run_op(*loop, op).error, Errc::ok);
   look();
   EXPECT_EQ(cached, (std::array<unsigned char, 4>{1, 0, 0, 1}));

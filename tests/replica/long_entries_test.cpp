@@ -23,7 +23,9 @@ TEST(LongEntries, are_stored_between_others_and_survive_crashes) {
   for (int life = 0; life < 4; ++life) {
     for (int i = 0; i < 12; ++i) {
       world.append_eventually(kOne, 1, i % 3 == 0 ? kLongBytes : 500);
-      if (i == 6) ASSERT_TRUE(world.turn_until([&] { return world.all_acknowledged(); }));
+      if (i == 6) {
+        ASSERT_TRUE(world.turn_until([&] { return world.all_acknowledged(); }));
+      }
     }
     world.close(life % 2 == 0 ? sim::CrashKind::process : sim::CrashKind::power);
     if (life % 2 == 1) world.fs.crash(sim::CrashKind::power);

@@ -16,7 +16,8 @@ struct LostLog : World {
     EXPECT_TRUE(turn_until([&] { return all_acknowledged(); }));
     turn_for(2 * kSecond);  // a checkpoint
     close(sim::CrashKind::process);
-    for (const io::DirectoryEntry& entry : *files.list("/wal"))
+    const auto entries = files.list("/wal");
+    for (const io::DirectoryEntry& entry : *entries)
       EXPECT_TRUE(files.remove("/wal/" + entry.name).has_value());
   }
   void expect_refusal() {

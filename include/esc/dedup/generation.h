@@ -19,8 +19,6 @@
 // One core owns the slice. Disk writes may concurrently read the chunks returned by take_unflushed().
 #pragma once
 
-#include <emmintrin.h>
-
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -32,6 +30,7 @@
 #include "esc/base/prefetch.h"
 #include "esc/base/units.h"
 #include "esc/dedup/id.h"
+#include "esc/dedup/tag_group.h"
 
 namespace esc::dedup {
 
@@ -116,8 +115,8 @@ class Generation {
     const std::uint64_t fragment = id.high >> kPositionBits;
     const std::uint8_t tag = tag_of(id);
     for (std::size_t at = table.home(id.high);; at = table.next(at)) {
-      const __m128i tags = table.group(at);
-      for (unsigned match = matching(tags, tag); match != 0; match &= match - 1) {
+      const TagGroup tags = table.group(at);
+      for (unsigned match = tags.matching(tag); match != 0; match &= match - 1) {
         const std::uint64_t cell = table.cells[at + static_cast<unsigned>(std::countr_zero(match))];
         if (cell >> kPositionBits == fragment && try_position(position_of(cell))) return true;
       }
@@ -150,7 +149,7 @@ class Generation {
   static constexpr unsigned kPositionBits = 22;
   static_assert(kGenerationEntriesMax < (1U << kPositionBits));
   static constexpr unsigned kTableBits = 8;
-  static constexpr std::size_t kGroup = 16;
+  static constexpr std::size_t kGroup = TagGroup::kTags;
   static constexpr std::uint8_t kFree = 0xff;
 
   struct Table {
@@ -164,9 +163,7 @@ class Generation {
       return static_cast<std::size_t>(((high << kTableBits) >> 1) >> (63 - bits)) * kGroup;
     }
     [[nodiscard]] std::size_t next(std::size_t at) const { return (at + kGroup) & ((kGroup << bits) - 1); }
-    [[nodiscard]] __m128i group(std::size_t at) const {
-      return _mm_loadu_si128(reinterpret_cast<const __m128i*>(&tags[at]));
-    }
+    [[nodiscard]] TagGroup group(std::size_t at) const { return TagGroup(&tags[at]); }
     [[nodiscard]] bool full() const { return (std::size_t{used} + 1) * 4 > size() * 3; }
     void put(std::size_t slot, std::uint64_t cell, std::uint8_t tag) {
       tags[slot] = tag;
@@ -176,11 +173,7 @@ class Generation {
   };
 
   [[nodiscard]] const Table& table_of(Id id) const { return tables_[id.high >> (64 - kTableBits)]; }
-  [[nodiscard]] static unsigned matching(__m128i tags, std::uint8_t tag) {
-    return static_cast<unsigned>(
-        _mm_movemask_epi8(_mm_cmpeq_epi8(tags, _mm_set1_epi8(static_cast<char>(tag)))));
-  }
-  [[nodiscard]] static unsigned free_cells(__m128i tags) { return matching(tags, kFree); }
+  [[nodiscard]] static unsigned free_cells(TagGroup tags) { return tags.matching(kFree); }
   [[nodiscard]] static std::uint8_t tag_of(Id id) { return std::min<std::uint8_t>(id.low & 0xff, kFree - 1); }
   [[nodiscard]] static std::uint32_t position_of(std::uint64_t cell) {
     return static_cast<std::uint32_t>(cell & ((std::uint64_t{1} << kPositionBits) - 1));
