@@ -65,7 +65,7 @@ class Check(unittest.TestCase):
         steps = check_steps.Check("", False, False).steps()
         short, rest, both = ([one.name for one in choose(steps, check_steps.SCOPES[scope][0], [])] for scope in ("short", "rest", "all"))
         self.assertEqual(short + rest, both)
-        self.assertEqual([one.name for one in steps if one.name not in both], ["exhaustive", "stress"])
+        self.assertEqual([one.name for one in steps if one.name not in both], ["exhaustive", "image-build", "arm64-build", "arm64", "stress"])
 
     def test_a_skip_fails_unless_it_is_allowed(self) -> None:
         def judged(*notes: str, skipped: int = 1) -> tuple[int, int]:
