@@ -16,6 +16,7 @@ from podman import Podman, eventually, own_podman
 
 CONTAINER = ROOT / "tools" / "container"
 PUBLISHED = ("-p", "127.0.0.1:9092:9092", "-p", "127.0.0.1:9644:9644")
+SITE_CAS = "/run/site-ca.crt"   # a site's package mirrors may have certificates from its own CA
 RECORDS = [f"record {number}" for number in range(200)]
 
 
@@ -25,7 +26,8 @@ def podman_with_base() -> Podman:
     stack = ExitStack()
     atexit.register(stack.close)
     podman = stack.enter_context(own_podman())
-    podman.on_host("sh", "-c", 'tar --create -C "$0" . | podman import --quiet - base', bare_root("bookworm-base", "bookworm", ["apt"]))
+    importing = f'tar --create -C "$0" . | podman import --quiet --change "ENV NODE_EXTRA_CA_CERTS={SITE_CAS}" - base'
+    podman.on_host("sh", "-c", importing, bare_root("bookworm-base", "bookworm", ["apt"]))
     return podman
 
 
@@ -90,9 +92,7 @@ def test_image() -> None:
 
 def test_image_from_source() -> None:
     """This test compiles without a cache, so only tools/check --long runs it."""
-    # A site's package mirrors may have certificates from its own CA.
-    authorities = ("--volume=/etc/ssl/certs/ca-certificates.crt:/run/site-ca.crt:ro", "--env=NODE_EXTRA_CA_CERTS=/run/site-ca.crt")
-    podman = build_image("compiled", *authorities)
+    podman = build_image("compiled", f"--volume=/etc/ssl/certs/ca-certificates.crt:{SITE_CAS}:ro")
     with podman.containers():
         use_single_node(podman, "compiled")
 
