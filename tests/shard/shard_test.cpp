@@ -155,32 +155,27 @@ TEST(ShardAllocation, produce_and_fetch_of_a_warm_core_allocate_nothing) {
   ASSERT_FALSE(client.call(create_topic()).empty());
   const std::array produces = {produce(0), produce(1)};
   constexpr int kWarm = 300;  // until half of the ring waits: then the segments are created
-  constexpr int kCounted = 100;
-  constexpr int kWindowsMax = 5;
+  constexpr int kCounted = 200;
   std::vector<std::vector<std::byte>> fetches;
-  fetches.reserve(kWarm + kWindowsMax * kCounted);
-  for (int i = 0; i < kWarm + kWindowsMax * kCounted; ++i) fetches.push_back(fetch(std::int64_t{i} * 64));
-  std::size_t round = 0;
-  const auto run_rounds = [&](int count) {
-    for (int i = 0; i < count; ++i) {
-      for (const auto& request : produces) ASSERT_FALSE(client.call(request).empty());
-      // The response holds the batch that was just produced: some 34 kB.
-      ASSERT_GT(client.call(fetches[round++]).size(), 32'000U);
+  for (int i = 0; i < kWarm + kCounted; ++i) fetches.push_back(fetch(std::int64_t{i} * 64));
+  std::uint64_t before = 0;
+  std::uint64_t middle = 0;
+  for (int i = 0; i < kWarm + kCounted; ++i) {
+    if (i == kWarm + kCounted / 2) middle = allocations.load();
+    if (i == kWarm) {
+      // What is shown of followers has its names after the first second.
+      const Nanos shown = core.loop->now() + 1200 * kMillisecond;
+      ASSERT_TRUE(core.turn_until([&] { return core.loop->now() >= shown; }));
+      before = allocations.load();
     }
-  };
-  ASSERT_NO_FATAL_FAILURE(run_rounds(kWarm));
-  // The metrics of followers get their names after the first second.
-  const Nanos shown = core.loop->now() + 1200 * kMillisecond;
-  ASSERT_TRUE(core.turn_until([&] { return core.loop->now() >= shown; }));
-  EXPECT_GT(allocations.load(), 500U);  // they are counted
-  // A core's periodic tasks allocate. On a slow or emulated machine, they can fall into several windows.
-  std::uint64_t allocated = 1;
-  for (int window = 0; window < kWindowsMax && allocated != 0; ++window) {
-    const std::uint64_t before = allocations.load();
-    ASSERT_NO_FATAL_FAILURE(run_rounds(kCounted));
-    allocated = allocations.load() - before;
+    for (const auto& request : produces) ASSERT_FALSE(client.call(request).empty());
+    // The answer holds the batch that was just produced: some 34 kB.
+    ASSERT_GT(client.call(fetches[static_cast<std::size_t>(i)]).size(), 32'000U);
   }
-  EXPECT_EQ(allocated, 0U) << "in " << kCounted << " rounds of two batches and a fetch";
+  EXPECT_GT(before, 500U);  // they are counted
+  // On a slow machine one half may meet what a core does every ten seconds.
+  EXPECT_EQ(std::min(middle - before, allocations.load() - middle), 0U)
+      << "in " << kCounted / 2 << " rounds of two batches and a fetch";
 }
 
 TEST(ShardBackPressure, a_log_at_its_own_limit_makes_producers_wait_for_the_checkpoint) {

@@ -66,6 +66,7 @@ TEST_F(SubmissionRingCalls, each_error_of_the_setup_has_its_own_advice) {
   expect_setup_failure(ENFILE, Errc::no_space, "RLIMIT_NOFILE");
   expect_setup_failure(EOVERFLOW, Errc::io_error, "io_uring_setup failed");
   expect_setup_failure(ENOSYS, Errc::unsupported, "seccomp");
+  expect_setup_failure(ENOSYS, Errc::unsupported, "upgrade the kernel");
 }
 
 TEST_F(SubmissionRingCalls, a_ring_that_lacks_a_required_feature_is_closed_again) {
