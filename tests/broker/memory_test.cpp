@@ -153,6 +153,49 @@ TEST_F(Memory, readers_that_read_nothing_stop_nobody) {
   EXPECT_FALSE(world.net.closed.contains(0));
 }
 
+TEST_F(Memory, the_time_limit_of_a_reader_starts_with_its_response) {
+  for (int i = 0; i < 20; ++i) produce_long_event();
+  const std::vector<std::byte> frame = frame_of(fetch_of(0, 1, 100), 12);
+  adopt_crowd();
+  world.net.silent_from = 0;
+  crowd_sends(frame);
+  world.ask(fetch_of(20, 1, static_cast<std::int32_t>(2 * time_limit / kMillisecond)), 12);
+  ASSERT_TRUE(world.turn_until([&] { return world.answered(); }));
+  ASSERT_TRUE(world.broker->request_manager().is_under_pressure());
+  world.turn_for(time_limit / 5);
+  EXPECT_FALSE(world.net.closed.contains(0));
+  world.turn_for(time_limit);
+  EXPECT_TRUE(world.net.closed.contains(0));
+}
+
+// Each batch is larger than the first buffer of a fetch, and the read runs on another core. The readers
+// arrive while the crowd tries its first buffers.
+TEST_F(Memory, a_reader_that_needs_a_larger_buffer_keeps_its_position) {
+  world.core_count = 2;
+  ASSERT_EQ(world.create_topic("large", -1, 2), wire::ErrorCode::none);
+  const auto& partitions = world.broker->context().cluster().catalog().find("large")->partitions;
+  const std::int32_t remote = partitions[0].group == RaftGroupId(1) ? 0 : 1;
+  const std::vector<std::byte> batch = batch_of(900'000);
+  for (int i = 0; i < 2; ++i) {
+    world.ask_produce(batch, {"large"}, remote);
+    ASSERT_EQ(world.produced().error_code, wire::ErrorCode::none);
+  }
+  wire::FetchRequest fetch = fetch_of(0, 1, 0);
+  asked_topics[0].topic = "large";
+  asked[0].partition = remote;
+  const std::vector<std::byte> frame = frame_of(fetch, 12);
+  constexpr std::uint32_t kReaders = 30;
+  adopt_crowd();
+  world.net.silent_from = kReaders;
+  for (std::size_t i = kReaders; i < kCrowd; ++i) world.net.receive(frame, i);
+  for (std::size_t i = 0; i < kReaders; ++i) {
+    world.turn_for(time_limit / 400);
+    world.net.receive(frame, i);
+  }
+  world.turn_for(3 * time_limit);
+  for (std::uint32_t i = 0; i < kReaders; ++i) EXPECT_GT(world.net.bytes_sent[i], batch.size()) << i;
+}
+
 TEST_F(Memory, clients_that_ask_and_never_read_stop_nobody) {
   const std::vector<std::byte> frame = frame_of(wire::ApiVersionsRequest{}, 3);
   adopt_crowd();

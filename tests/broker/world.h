@@ -46,7 +46,8 @@ class FakeNet final : public io::Net {
   }
   void send(io::ConnectionId id, std::span<const struct iovec> pieces) override {
     for (const auto& piece : pieces) {
-      if (id.slot != collected) break;
+      bytes_sent[id.slot] += piece.iov_len;
+      if (id.slot != collected) continue;
       const auto* bytes = static_cast<const std::byte*>(piece.iov_base);
       sent.insert(sent.end(), bytes, bytes + piece.iov_len);
     }
@@ -78,6 +79,7 @@ class FakeNet final : public io::Net {
 
   std::vector<std::byte> sent;
   std::uint32_t collected = 0;  // the connection that `sent` is of
+  std::map<std::uint32_t, std::size_t> bytes_sent;
   std::set<std::uint32_t> closed;
   std::set<std::uint32_t> reset;
   std::map<std::uint32_t, std::string> subjects;  // of the certificates that clients show

@@ -21,8 +21,9 @@ namespace esc::broker {
 struct MemoryWaiter : ListNode<MemoryWaiter> {
   void (*retry)(MemoryWaiter&) = nullptr;  // called when memory may be available
   void* context = nullptr;
-  Nanos since = 0;
+  Nanos since = 0;      // the start of the last wait, or 0
   bool behind = false;  // True if the waiter has waited too long, or if its client is not reading responses.
+  bool keeps_position = false;  // set by MemoryQueue::settle_for_retry()
   // The number of bytes that the waiter allocated while it was late and that it still holds.
   std::size_t late_bytes = 0;
   [[nodiscard]] bool is_late() const { return behind || late_bytes > 0; }
@@ -46,10 +47,19 @@ class MemoryQueue {
     late_bytes_ -= waiter.late_bytes;
     waiter.late_bytes = 0;
   }
-  // Removes a waiter whose client has disconnected.
+  // Works like settle(), for a waiter whose block was too small. If it has waited for that block, its next
+  // join() puts it at the front again. Otherwise many old waiters would become newer than a new client, and
+  // would be served before that client once all of them are late.
+  void settle_for_retry(MemoryWaiter& waiter) {
+    waiter.keeps_position = waiter.since != 0;
+    waiter.behind = waiter.is_late();
+    settle(waiter);
+  }
+  // Removes and resets a waiter whose request or connection has ended.
   void leave(MemoryWaiter& waiter) {
     if (waiter.linked()) waiter.unlink();
-    waiter.behind = false;
+    waiter.since = 0;
+    waiter.behind = waiter.keeps_position = false;
     settle(waiter);
   }
   // Retries the waiters at the front of the queue. Returns the number that could proceed.

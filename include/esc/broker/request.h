@@ -48,7 +48,7 @@ struct Request : ListNode<Request> {
       data;  // Buffers from the response pool that hold fetched records. The response points into them.
   // The list of partitions for which the response must name the current leader (see leader_hints.h).
   LeaderHint* pending_leader_hints = nullptr;
-  MemoryWaiter memory_waiter;     // the queue entry while the request waits for `data` buffers
+  MemoryWaiter memory_waiter;     // the queue entry while the request waits to start or for `data` buffers
   Handler when_memory = nullptr;  // retries the allocation of those buffers
   // If set, this is called when the request becomes the oldest pending request of its connection.
   Handler when_first = nullptr;

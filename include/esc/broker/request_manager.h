@@ -8,7 +8,6 @@
 // Threading: one core.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -73,6 +72,8 @@ class RequestManager {
   // should call wait_for_response_memory().
   [[nodiscard]] ByteSpan allocate_records(Request& request, std::size_t bytes);
   void free_records(Request& request);
+  // Frees buffers that were too small. The request keeps its position in the queue for larger ones.
+  void free_records_for_retry(Request& request);
   void wait_for_response_memory(Request& request, Handler retry);
 
   [[nodiscard]] bool is_in_debt() const { return request_pool_.in_debt() || response_pool_.in_debt(); }
@@ -125,7 +126,7 @@ class RequestManager {
   std::size_t in_use_ = 0;
   MemoryQueue request_memory_queue_;            // connections that wait for memory
   MemoryQueue response_memory_queue_;           // Fetch requests that wait for memory
-  std::deque<Request*> beginning_;              // requests that wait to start, in arrival order
+  IntrusiveList<MemoryWaiter> beginning_;       // requests that wait to start, in arrival order
   std::vector<std::uint32_t> loan_references_;  // the reference count of each receive buffer
   std::size_t loans_ = 0;                       // the number of referenced receive buffers
   Nanos last_iteration_;

@@ -481,7 +481,7 @@ void finish_read(Broker& broker, Request& request) {
     respond_to_fetch(broker, request);
     return;
   }
-  broker.request_manager().free_records(request);
+  broker.request_manager().free_records_for_retry(request);
   begin_read(broker, request);
 }
 

@@ -526,6 +526,7 @@ void Connection::send_responses() {
   }
   if (moving_ && pauses_for_move()) pause_receive();  // before the client can send its next request
   sending_ = true;
+  last_progress_ = context_.env().clock.now();  // until now the client has waited for the node
   context_.env().net.send(id_, alone);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 namespace esc::broker {
 namespace {
@@ -21,6 +22,7 @@ ByteSpan MemoryQueue::allocate(MemoryWaiter& waiter, std::size_t bytes) {
   // The pool may be fragmented. borrow() then falls back to the heap, so the next waiter is still served.
   const bool beside = block > pool_.capacity() / 2;
   const ByteSpan memory = beside ? pool_.allocate_batch(bytes) : pool_.borrow(bytes);
+  waiter.keeps_position = false;
   if (waiter.is_late()) {
     waiter.behind = false;
     waiter.late_bytes += memory.size();
@@ -42,7 +44,7 @@ bool MemoryQueue::has_room(const MemoryWaiter& waiter, std::size_t block) const 
 void MemoryQueue::join(MemoryWaiter& waiter, Nanos now) {
   if (waiter.linked()) return;
   IntrusiveList<MemoryWaiter>& waiters = waiter.is_late() ? older_ : newer_;
-  if (serving_ == &waiter) return waiters.push_front(waiter);
+  if (std::exchange(waiter.keeps_position, false) || serving_ == &waiter) return waiters.push_front(waiter);
   waiter.since = now;
   waiters.push_back(waiter);
 }

@@ -67,7 +67,8 @@ void RequestManager::dispatch(Request& request) {
   const bool woken = context_.env().clock.now() - last_iteration_ >= kPause;
   if (may_begin() && !woken) return begin(request);
   if (!woken) context_.metrics().memory_stalls.add();
-  beginning_.push_back(&request);
+  request.memory_waiter.context = &request;
+  beginning_.push_back(request.memory_waiter);
 }
 
 void RequestManager::begin(Request& request) {
@@ -101,14 +102,8 @@ std::int32_t RequestManager::hold_up(Request& request) {
 std::uint32_t RequestManager::begin_waiting() {
   std::uint32_t work = 0;
   while (!beginning_.empty() && !is_in_debt()) {
-    Request& request = *beginning_.front();
-    beginning_.pop_front();
+    begin(*static_cast<Request*>(beginning_.pop_front().context));
     ++work;
-    if (request.connection == nullptr && request.pass_back == nullptr) {
-      release(request);
-    } else {
-      begin(request);
-    }
   }
   return work;
 }
@@ -153,7 +148,7 @@ void RequestManager::release(Request& request) {
   ESC_ASSERT(!request.linked());
   context_.env().clock.disarm(request.timer);
   release_frame(request);
-  if (request.memory_waiter.linked()) response_memory_queue_.leave(request.memory_waiter);
+  response_memory_queue_.leave(request.memory_waiter);
   request.memory.release();
   request.answer.release();
   if (!request.data.empty()) free_records(request);
@@ -224,6 +219,11 @@ void RequestManager::free_records(Request& request) {
   for (const ByteSpan buffer : request.data) response_pool_.free(buffer);
   request.data.clear();
   response_memory_queue_.settle(request.memory_waiter);
+}
+
+void RequestManager::free_records_for_retry(Request& request) {
+  response_memory_queue_.settle_for_retry(request.memory_waiter);
+  free_records(request);
 }
 
 // --- waiting for memory --------------------------------------------------------------------------------
