@@ -2,7 +2,6 @@
 // files and sockets, a global operator new that counts.
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <utility>
@@ -159,9 +158,7 @@ TEST(ShardAllocation, produce_and_fetch_of_a_warm_core_allocate_nothing) {
   std::vector<std::vector<std::byte>> fetches;
   for (int i = 0; i < kWarm + kCounted; ++i) fetches.push_back(fetch(std::int64_t{i} * 64));
   std::uint64_t before = 0;
-  std::uint64_t middle = 0;
   for (int i = 0; i < kWarm + kCounted; ++i) {
-    if (i == kWarm + kCounted / 2) middle = allocations.load();
     if (i == kWarm) {
       // What is shown of followers has its names after the first second.
       const Nanos shown = core.loop->now() + 1200 * kMillisecond;
@@ -173,9 +170,7 @@ TEST(ShardAllocation, produce_and_fetch_of_a_warm_core_allocate_nothing) {
     ASSERT_GT(client.call(fetches[static_cast<std::size_t>(i)]).size(), 32'000U);
   }
   EXPECT_GT(before, 500U);  // they are counted
-  // On a slow machine one half may meet what a core does every ten seconds.
-  EXPECT_EQ(std::min(middle - before, allocations.load() - middle), 0U)
-      << "in " << kCounted / 2 << " rounds of two batches and a fetch";
+  EXPECT_EQ(allocations.load() - before, 0U) << "in " << kCounted << " rounds of two batches and a fetch";
 }
 
 TEST(ShardBackPressure, a_log_at_its_own_limit_makes_producers_wait_for_the_checkpoint) {

@@ -28,6 +28,7 @@ void LagMetrics::do_work(Nanos now) {
   if (first) return;
   under_way_ = true;
   collect();
+  if (items.empty()) return done();
   measure(context_, room_, kLagBatchBytesMax);
 }
 
