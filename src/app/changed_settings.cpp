@@ -28,7 +28,7 @@ std::string explain_silence(const client::ClientError& failure) {
 // Returns the node's Kafka address. If the configured port is 0, reads the bound port from `kafka.port`.
 std::string own_address_of(const Config& config) {
   HostPort address = config.kafka.listen;
-  if (is_any_address(address.host)) address.host = "127.0.0.1";
+  address.host = local_host_for(address.host);
   if (address.port == 0) std::ifstream(config.data_dir + "/kafka.port") >> address.port;
   return to_string(address);
 }

@@ -222,7 +222,7 @@ bool Node::report_findings(std::span<const Finding> findings) {
       } else {
         log_.error("cannot_start", {{"cause", finding.subject + ": " + finding.says}, {"fix", finding.fix}});
       }
-    } else if (finding.grade == Grade::risk || finding.event == host::kIoFallback) {
+    } else if (finding.grade == Grade::risk || finding.warns) {
       log_.warn(finding.event, {{"cause", finding.says}, {"fix", finding.fix}});
     } else if (finding.grade == Grade::advice) {
       log_.info(finding.event, {{"cause", finding.says}, {"fix", finding.fix}});

@@ -62,8 +62,7 @@ NodeParts::NodeParts(const Config& configured, const topo::Plan& placement, int 
 std::string NodeParts::kafka_address() const {
   const std::uint32_t port = control.listen_port.load(std::memory_order_acquire);
   if (port == 0) return {};
-  const std::string& host = config.kafka.listen.host;
-  return to_string(HostPort{is_any_address(host) ? "127.0.0.1" : host, static_cast<std::uint16_t>(port)});
+  return to_string(HostPort{local_host_for(config.kafka.listen.host), static_cast<std::uint16_t>(port)});
 }
 
 Status NodeParts::start_issuers(const NodeIdentity& identity) {

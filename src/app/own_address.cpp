@@ -32,6 +32,11 @@ bool is_any_address(std::string_view host) {
   return host == "0.0.0.0" || host == "::" || host == "*";
 }
 
+std::string local_host_for(std::string_view host) {
+  // A socket on "::" accepts IPv4 too, and many containers have no "::1".
+  return std::string(is_any_address(host) ? "127.0.0.1" : host);
+}
+
 bool is_name(std::string_view host) {
   return host.find_first_not_of("0123456789.") != std::string_view::npos && !host.contains(':');
 }

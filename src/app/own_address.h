@@ -9,6 +9,9 @@ namespace esc::app {
 // Returns true for a wildcard address: "0.0.0.0", "::" or "*".
 [[nodiscard]] bool is_any_address(std::string_view host);
 
+// Returns the host at which a program on this machine reaches a socket that listens on `host`.
+[[nodiscard]] std::string local_host_for(std::string_view host);
+
 // Returns true for a host name, and false for an IPv4 or IPv6 address.
 [[nodiscard]] bool is_name(std::string_view host);
 

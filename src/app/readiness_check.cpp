@@ -16,7 +16,7 @@ Status check_ready(const Config& config) {
   if (!config.admin.listen || config.admin.listen->port == 0)
     return fail(Errc::invalid_argument, "the check needs HTTP on a fixed port: set admin.listen");
   HostPort address = *config.admin.listen;
-  if (is_any_address(address.host)) address.host = address.host == "::" ? "::1" : "127.0.0.1";
+  address.host = local_host_for(address.host);
   boost::asio::io_context context;
   ops::HttpClient client(context);
   Result<ops::HttpResponse> response = fail(Errc::closed, "no response");

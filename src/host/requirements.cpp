@@ -36,6 +36,7 @@ Finding evaluate_io_uring(IoChoice choice, const MachineFacts& facts) {
   } else {
     finding.grade = Grade::advice;
     finding.event = choice == IoChoice::epoll ? "epoll_chosen" : "io_uring_unavailable";
+    finding.warns = choice != IoChoice::epoll;
     finding.says += fmt::format(", so the node uses epoll. {}", kEpollCost);
   }
   return finding;

@@ -65,7 +65,8 @@ TEST(Requirements, forbidden_io_uring_is_a_failure_only_if_the_setting_requires_
   facts.locked_bytes_max = 0;  // only io_uring locks memory
   const Finding fallback = only_trouble(facts);
   EXPECT_EQ(fallback.grade, Grade::advice);
-  EXPECT_EQ(fallback.event, kIoFallback);
+  EXPECT_EQ(fallback.event, "io_uring_unavailable");
+  EXPECT_TRUE(fallback.warns);
   EXPECT_EQ(fallback.fix, "set the sysctl");
   EXPECT_TRUE(fallback.says.contains("more CPU time")) << fallback.says;
   Requirements needs = needs_of(2);
@@ -75,6 +76,7 @@ TEST(Requirements, forbidden_io_uring_is_a_failure_only_if_the_setting_requires_
   EXPECT_EQ(required.fix, "set the sysctl; or set tuning.io_backend = \"auto\"");
   needs.io_backend = IoChoice::epoll;
   EXPECT_EQ(evaluate_machine(needs, facts).at(1).event, "epoll_chosen");
+  EXPECT_FALSE(evaluate_machine(needs, facts).at(1).warns);
   EXPECT_EQ(evaluate_machine(needs, good_machine()).at(1).event, "epoll_chosen");
 }
 

@@ -22,7 +22,8 @@ struct Finding {
   std::string subject;     // such as "open files"
   std::string_view event;  // the log event name; empty for a failure, which is logged as cannot_start
   std::string says;
-  std::string fix{};  // empty when good
+  std::string fix{};   // empty when good
+  bool warns = false;  // true for advice that is logged as a warning, like a risk
 };
 
 // Splits a message of the form "cause: fix". The fix may be empty.

@@ -15,9 +15,6 @@ namespace esc::host {
 // The values of tuning.io_backend.
 enum class IoChoice : std::uint8_t { automatic, io_uring, epoll };
 
-// The event of a node that falls back to epoll. The finding is only advice, but the node logs a warning.
-inline constexpr std::string_view kIoFallback = "io_uring_unavailable";
-
 // The resources that a node's configuration needs.
 struct Requirements {
   std::uint32_t cores = 1;
