@@ -54,8 +54,7 @@ ssize_t make_disk_call(const io_uring_sqe& request) {
 }  // namespace
 
 std::int32_t run_disk_request(const io_uring_sqe& request) {
-  const ssize_t result = make_disk_call(request);
-  return result < 0 ? -errno : static_cast<std::int32_t>(result);
+  return result_of(make_disk_call(request));
 }
 
 std::optional<std::int32_t> read_cached(const io_uring_sqe& request) {

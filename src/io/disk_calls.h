@@ -4,10 +4,16 @@
 
 #include <liburing.h>
 
+#include <cerrno>
 #include <cstdint>
 #include <optional>
 
 namespace esc::io {
+
+// Converts the return value of a system call, which may have set errno.
+[[nodiscard]] inline std::int32_t result_of(ssize_t returned) {
+  return returned < 0 ? -errno : static_cast<std::int32_t>(returned);
+}
 
 // Any thread may call this function.
 [[nodiscard]] std::int32_t run_disk_request(const io_uring_sqe& request);

@@ -39,10 +39,6 @@ bool restarts_after_eintr(const DiskOp& op) {
          kind == Kind::allocate || kind == Kind::punch;
 }
 
-bool is_wal_write(const DiskOp& op) {
-  return op.kind == DiskOp::Kind::write && op.file.durable;
-}
-
 flight::Event event_of(const DiskOp& op) {
   if (op.kind == DiskOp::Kind::punch || op.kind == DiskOp::Kind::remove) return flight::Event::file_removal;
   return is_durable_work(op.kind) && !is_wal_write(op) ? flight::Event::file_writes : flight::Event::none;

@@ -11,6 +11,10 @@
 
 namespace esc::io {
 
+[[nodiscard]] inline bool is_wal_write(const DiskOp& op) {
+  return op.kind == DiskOp::Kind::write && op.file.durable;
+}
+
 class DiskEngine {
  public:
   DiskEngine(RequestQueue& requests, const LoopOptions& options, LoopStats& stats)

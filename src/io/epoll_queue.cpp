@@ -12,6 +12,7 @@
 #include <string>
 
 #include "disk_calls.h"
+#include "disk_engine.h"
 #include "esc/base/assert.h"
 #include "tag.h"
 
@@ -22,10 +23,6 @@ namespace {
 // These limits keep one busy socket from delaying the others. Epoll reports the socket again.
 constexpr int kAcceptsPerEvent = 64;
 constexpr int kReceivesPerEvent = 8;
-
-std::int32_t result_of(ssize_t returned) {
-  return returned < 0 ? -errno : static_cast<std::int32_t>(returned);
-}
 
 bool is_not_ready(std::int32_t result) {
   return result == -EAGAIN || result == -EINTR;
@@ -120,7 +117,7 @@ void EpollQueue::start_disk(const io_uring_sqe& request) {
     if (const auto bytes = read_cached(request))
       return completions_.push_back({.tag = request.user_data, .result = *bytes});
   }
-  if (op.kind == DiskOp::Kind::write && op.file.durable) return disk_.run(request, Work::wal_write);
+  if (is_wal_write(op)) return disk_.run(request, Work::wal_write);
   const bool for_reader = op.kind == DiskOp::Kind::read || (op.kind == DiskOp::Kind::open && !op.flags.write);
   disk_.run(request, for_reader ? Work::read : Work::other);
 }

@@ -1,8 +1,8 @@
 // The disk interfaces. Disk runs asynchronous file operations, and Files provides blocking access for startup
 // and offline tools.
 //
-// KernelLoop implements Disk with io_uring, and sim::SimDisk implements it for tests and the simulator.
-// Higher layers depend only on this header.
+// KernelLoop implements Disk with io_uring or with threads, and sim::SimDisk implements it for tests and the
+// simulator. Higher layers depend only on this header.
 //
 // Threading: a Disk belongs to one core, on which submit() and all completions run.
 //
