@@ -12,6 +12,7 @@ ALLOWED_SKIPS = [
     r"e2e: proxies/traefik.*comes with micromamba",  # Debian has no Traefik
     r"package: bookworm.*: what Debian \d+ builds needs newer libraries",
     r"package: .*: only Debian 12 builds a portable archive",
+    r"arm64: PosixFiles.a_file_opened_for_writing_has_the_direct_writes",  # the emulated machine has no loop devices
 ]
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from sysroot import ROOTS, printed, sysroot, unpacked
+from sysroot import ROOTS, output, sysroot, unpacked
 
 WORK = ROOTS / "machine"
 MODULES = ("virtio_pci", "virtio_blk", "crc32c_generic", "ext4", "veth", "dummy")
@@ -53,31 +53,31 @@ def make_initial_ramdisk(kernel: Path) -> Path:
     modules = next(kernel.glob("**/lib/modules/*-arm64*"))
     base = modules.parents[2]
     if not (modules / "modules.dep").exists():
-        printed("depmod", "--basedir", base, modules.name)
-    loads = printed("modprobe", "--dirname", base, "--set-version", modules.name, "--show-depends", "--all", *MODULES).splitlines()
+        output("depmod", "--basedir", base, modules.name)
+    loads = output("modprobe", "--dirname", base, "--set-version", modules.name, "--show-depends", "--all", *MODULES).splitlines()
     for number, file in enumerate(dict.fromkeys(Path(line.split()[1]) for line in loads if line.startswith("insmod"))):
         code = file.read_bytes()
         (ramdisk / "modules" / f"{number:02}.ko").write_bytes(lzma.decompress(code) if file.suffix == ".xz" else code)
     shutil.copy(next(sysroot().glob("**/bin/busybox")), ramdisk)
     (ramdisk / "init").write_text(INIT)
     (ramdisk / "init").chmod(0o755)
-    printed("sh", "-c", 'cd "$0" && find . | cpio --quiet --create --format=newc >../ramdisk.cpio', ramdisk)
+    output("sh", "-c", 'cd "$0" && find . | cpio --quiet --create --format=newc >../ramdisk.cpio', ramdisk)
     return WORK / "ramdisk.cpio"
 
 
 def make_disk(script: str, files: Iterable[Path]) -> Path:
     """The files have the same paths as on this machine."""
     root, disk = WORK / "root", WORK / "disk.img"
-    printed("cp", "--archive", "--link", sysroot(), root)
+    output("cp", "--archive", "--link", sysroot(), root)
     for file in files:
         directory = root / file.parent.relative_to("/")
         directory.mkdir(parents=True, exist_ok=True)
-        printed("cp", "--archive", "--link", file, directory)
+        output("cp", "--archive", "--link", file, directory)
     for name in ("dev", "proc", "sys", "root", "tmp", "var/tmp"):
         (root / name).mkdir(parents=True, exist_ok=True)
     for name, text in {"start": START, "script": script, **{f"etc/{name}": text for name, text in ETC.items()}}.items():
         (root / name).write_text(text)
-    printed("mke2fs", "-q", "-t", "ext4", "-d", root, disk, "24G")
+    output("mke2fs", "-q", "-t", "ext4", "-d", root, disk, "24G")
     return disk
 
 

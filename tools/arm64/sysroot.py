@@ -5,12 +5,15 @@ import os
 import platform
 import re
 import shutil
-import subprocess
 import sys
 from collections.abc import Iterable
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
+sys.path.append(str(ROOT / "tools"))
+
+from debian_root import make_root, output  # noqa: E402
+
 ROOTS = ROOT / "build" / "arm64-roots"
 # The emulated machine runs from the same root, and needs these programs.
 GUEST_PACKAGES = ("bash", "binutils", "busybox-static", "coreutils", "dash", "diffutils", "findutils", "grep", "iproute2", "libc6-dev", "openssl",
@@ -33,33 +36,20 @@ endian = 'little'
 """
 
 
-def printed(*command: str | Path) -> str:
-    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
 def unpacked(name: str, release: str, packages: Iterable[str]) -> Path:
     """Returns a directory with the files of these arm64 packages. No script of a package runs, so no emulator is needed."""
-    root, stamp = ROOTS / name, ROOTS / f"{name}.packages"
-    wanted = ",".join(packages)
-    if root.exists() and stamp.exists() and stamp.read_text() == wanted:
-        return root
-    print(f"Downloading the arm64 packages for {root}", file=sys.stderr, flush=True)
-    ROOTS.mkdir(parents=True, exist_ok=True)
-    shutil.rmtree(root, ignore_errors=True)
-    mirrors = printed("apt-get", "indextargets", "--format", "$(REPO_URI)", "Origin: Debian", "Label: Debian", "Created-By: Packages")
-    printed("mmdebstrap", "--quiet", "--variant=extract", "--architectures=arm64", "--skip=check/qemu", f"--include={wanted}",
-            release, root, *mirrors.split()[:1])
+    root = ROOTS / name
+    make_root(root, release, packages, "--variant=extract", "--architectures=arm64", "--skip=check/qemu")
     # An absolute link would lead to this machine's libraries.
     for link in root.glob("usr/lib/aarch64-linux-gnu/*.so"):
         if link.is_symlink() and (target := link.readlink()).is_absolute():
             link.unlink()
             link.symlink_to(os.path.relpath(root / target.relative_to("/"), link.parent))
-    stamp.write_text(wanted)
     return root
 
 
 def sysroot() -> Path:
-    wanted = printed(ROOT / "tools" / "install_deps", "--list").split()
+    wanted = output(ROOT / "tools" / "install_deps", "--list").split()
     libraries = [name for name in wanted if re.fullmatch(r".*-dev", name) and not re.match("libclang|libdpdk|librdkafka", name)]
     return unpacked("sysroot", platform.freedesktop_os_release()["VERSION_CODENAME"], [*libraries, *GUEST_PACKAGES])
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Tests build/arm64 in QEMU with Debian's arm64 kernels, and compares it with build/release on this x86-64 machine.
 
-The last line is 'N passed, N failed, 0 skipped', and the exit code is 1 if a test failed.
+The last line is 'N passed, N failed, N skipped', and the exit code is 1 if a test failed.
 """
 
 import argparse
@@ -13,7 +13,7 @@ import sys
 from pathlib import Path
 
 import emulator
-from sysroot import ROOT, ROOTS, printed
+from sysroot import ROOT, ROOTS, output
 
 BUILD, NATIVE = ROOT / "build" / "arm64", ROOT / "build" / "release"
 DATA = ROOTS / "data"   # what the x86-64 programs have written
@@ -28,6 +28,7 @@ RUN_TEST = """run_test() {
   bash -euo pipefail -c "$2" >$log 2>&1
   local code=$?
   [ $code = 0 ] || { grep -B 12 '^\\[  FAILED  \\].* ms)' $log | head -n 150; tail -n 20 $log; } | cut -c 1-300
+  sed -n 's/^\\[  SKIPPED \\] \\(.*\\) (.* ms)$/skip \\1/p' $log
   echo "RESULT $1 $code $((SECONDS - begin)) s $(grep -E '^\\[  (PASSED|SKIPPED) +\\] [0-9]' $log | xargs)"
 }
 """
@@ -50,7 +51,7 @@ def write_on_x86() -> None:
     DATA.mkdir(parents=True)
     create = "{build}/esctl topic create kept --partitions 4 --config dedup.window.ms=86400000 --config dedup.id=key"
     script = commands(NATIVE, "ip link set lo up", f"{HASHES} >{{data}}/hashes", START, create, PRODUCE, f"{CONSUME} >{{data}}/records", STOP)
-    printed("unshare", "--net", "--pid", "--fork", "--mount-proc", "bash", "-euo", "pipefail", "-c", script)
+    output("unshare", "--net", "--pid", "--fork", "--mount-proc", "bash", "-euo", "pipefail", "-c", script)
     assert len((DATA / "records").read_text().splitlines()) == 10_000
 
 
@@ -60,28 +61,32 @@ def tests_for(kernel: emulator.Kernel) -> dict[str, str]:
              "cluster": commands(BUILD, START, PRODUCE, f"{CONSUME} | cmp - {{data}}/records",
                                  "{build}/esctl drill failover --dir {data}/cluster --rounds 3 --timeout 300", STOP),
              "seeds": commands(BUILD, f"{HASHES} | diff - {{data}}/hashes")}
-    for test in json.loads(printed("meson", "introspect", "--tests", BUILD)):
+    for test in json.loads(output("meson", "introspect", "--tests", BUILD)):
         if test["protocol"] == "gtest" and test["suite"][0].endswith(":unit"):
             variables = [f"{name}={value}" for name, value in test["env"].items()]
             tests[test["name"]] = f"cd {shlex.quote(str(BUILD))}; {shlex.join(['env', *variables, *test['cmd']])}"
     return {name: script for name, script in tests.items() if kernel == KERNELS[0] or WITH_KERNEL.fullmatch(name)}
 
 
-def run_tests(kernel: emulator.Kernel, tests: dict[str, str]) -> set[str]:
-    """Returns the names of the tests that passed. The cluster has the machine to itself, and then two tests run at a time."""
+def run_tests(kernel: emulator.Kernel, tests: dict[str, str]) -> tuple[set[str], int]:
+    """Returns the names of the tests that passed, and the number of skipped GoogleTest cases.
+
+    The cluster has the machine to itself, and then two tests run at a time.
+    """
     script = RUN_TEST
     for name, test in tests.items():
         script += f"run_test {name} {shlex.quote(test)}" + ("\n" if name == "cluster" else " &\n(( $(jobs -r | wc -l) < 2 )) || wait -n\n")
     programs = [path for path in [*BUILD.glob("esc*"), *BUILD.glob("*/test_*")] if path.is_file()]
     programs += BUILD.glob("libesc_io.a*")   # a test lists the symbols of this thin archive and its objects
     sources = [ROOT / name for name in ("docs", "include", "src", "tests", "tools", "tuning")]
-    passed = set()
+    passed, skipped = set(), 0
     for line in emulator.run(kernel, script + "wait\n", [*programs, *sources, DATA], minutes=120):
+        skipped += line.startswith("skip ")
         result = re.fullmatch(r"RESULT (\S+) (\d+) (.*)", line)
         if result and result[2] == "0":
             passed.add(result[1])
         print(f"ok {result[1]} with {kernel.package}, {result[3]}" if result and result[2] == "0" else f"  {line}", flush=True)
-    return passed
+    return passed, skipped
 
 
 def main() -> int:
@@ -90,16 +95,17 @@ def main() -> int:
     parser.add_argument("--page-bytes", type=int, choices=[kernel.page_bytes for kernel in KERNELS], help="use only the kernel with these pages")
     options = parser.parse_args()
     write_on_x86()
-    passed = failed = 0
+    passed = failed = skipped = 0
     for kernel in KERNELS:
         tests = {name: script for name, script in tests_for(kernel).items() if re.fullmatch(options.filter, name)}
         if not tests or options.page_bytes not in (None, kernel.page_bytes):
             continue
-        good = run_tests(kernel, tests)
+        good, skips = run_tests(kernel, tests)
+        skipped += skips
         for name in tests.keys() - good:
             print(f"FAILED {name} with {kernel.package}")
         passed, failed = passed + len(good), failed + len(tests) - len(good)
-    print(f"{passed} passed, {failed} failed, 0 skipped")
+    print(f"{passed} passed, {failed} failed, {skipped} skipped")
     return 1 if failed or not passed else 0
 
 

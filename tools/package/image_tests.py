@@ -58,9 +58,9 @@ def http_get(podman: Podman, port: int, path: str) -> str:
     return podman.on_host("curl", "--fail-with-body", "--silent", "--compressed", "--noproxy", "*", f"http://127.0.0.1:{port}{path}")
 
 
-def status_of(podman: Podman, container: str, *options: str) -> dict[str, Any]:
+def status_of(podman: Podman, container: str) -> dict[str, Any]:
     """The command fails unless the cluster is healthy."""
-    return json.loads(podman.run("exec", container, "esctl", "cluster", "status", "--output", "json", *options))
+    return json.loads(podman.run("exec", container, "esctl", "cluster", "status", "--output", "json"))
 
 
 def use_single_node(podman: Podman, image: str) -> None:

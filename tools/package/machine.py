@@ -2,28 +2,24 @@
 
 import os
 import re
-import shutil
 import subprocess
+import sys
 import time
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
+sys.path.append(str(ROOT / "tools"))
+
+from debian_root import make_root, output  # noqa: E402
+
 PACKAGES = ROOT / "build" / "package"
 BESIDE = ("kcat", "man-db", "openssl", "sudo")   # what the tests use in a root
 
 
 class Unavailable(Exception):
     """This machine cannot run the test."""
-
-
-def output(*command: str | Path, text: str | None = None) -> str:
-    """What a command prints; its complaints are part of the failure."""
-    done = subprocess.run(command, cwd=ROOT, input=text, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise AssertionError(f"{' '.join(map(str, command))}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
-    return done.stdout
 
 
 def root_for(package: Path, release: str) -> Path:
@@ -34,20 +30,11 @@ def root_for(package: Path, release: str) -> Path:
 
 def bare_root(name: str, release: str, packages: Iterable[str]) -> Path:
     """A minimal Debian with these packages. It is made once and kept under its name."""
-    root, made_for = PACKAGES / name, PACKAGES / f"{name}.depends"
-    wanted = ",".join(packages)
-    if root.exists() and made_for.exists() and made_for.read_text() == wanted:
-        return root
-    print(f"Making a bare root, {name}: some minutes, once", flush=True)
-    PACKAGES.mkdir(parents=True, exist_ok=True)
-    shutil.rmtree(root, ignore_errors=True)
-    mirrors = output("apt-get", "indextargets", "--format", "$(REPO_URI)", "Origin: Debian", "Label: Debian", "Created-By: Packages")
     try:
-        output("mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io", f"--include={wanted}", release, root, *mirrors.split()[:1])
+        make_root(PACKAGES / name, release, packages, "--variant=minbase", "--dpkgopt=force-unsafe-io")
     except AssertionError as error:
         raise Unavailable(f"mmdebstrap cannot make a root of {release}: {str(error).splitlines()[-1]}") from error
-    made_for.write_text(wanted)
-    return root
+    return PACKAGES / name
 
 
 def control_group(name: str) -> Path:

@@ -4,7 +4,7 @@ console there with the Node.js of Debian 12. The other tests cover the portable 
 
   tools/package/test.py [bookworm|trixie|console|manuals|archive-symbols|archive-service|image|image-confined|compose|stateful-set]...
                                                   everything without arguments
-  tools/package/test.py image-from-source         compiles the image, which takes a quarter of an hour
+  tools/package/test.py image-from-source         compiles the image without a cache
 
 In each root systemd is process 1, in namespaces of its own: no service and no port of this machine is touched. What is
 slow to make, the bare roots, is kept in build/package. The last line is 'N passed, N failed, N skipped'; exit code 1 when
