@@ -103,19 +103,19 @@ def every_metric_is_documented_and_every_documented_one_is_served(context):
     check(behind > 0, f"nothing is left to consume: {committed}")
 
     def up_to_date():
-        """Pages with what comes a while after the event: lags, what followers have, who leads."""
+        """Returns pages on which all periodically updated metrics have arrived. Their timers are independent of each other."""
         pages = [scrape(port) for port in ports]
+        if not total(pages, "esc_offset_commits_total") or not total(pages, "esc_consumer_group_rebalances_total"):
+            return None
         told = (total(pages, "esc_consumer_group_lag_events", group="readers"), total(pages, "esc_dedup_window_ids"),
                 total(pages, "esc_raft_leader"), len({tuple(page.values("esc_raft_term")) for page in pages}))
         return pages if told == (behind, 3 * sum(stored), cluster.groups, 1) else None
 
-    pages = eventually(up_to_date, 60, 0.2, f"the group is {behind} records behind, three replicas know {sum(stored)} ids, "
-                       "each group has one leader and one term")
+    pages = eventually(up_to_date, 60, 0.2, f"the commit and the rebalance are counted, the group is {behind} records behind, "
+                       f"three replicas know {sum(stored)} ids, each group has one leader and one term")
     check_equal(total(pages, "esc_produced_records_total") - before, sum(stored), "records produced")
     check_equal(total(pages, "esc_dedup_hits_total"), RECORDS // 10, "dedup hits")
     check_equal(total(pages, "esc_dedup_misses_total"), sum(stored), "dedup misses")
-    check(total(pages, "esc_offset_commits_total") >= 1 and total(pages, "esc_consumer_group_rebalances_total") >= 1,
-          "group counters")
     check(total(pages, "esc_produce_latency_seconds_count") >= total(pages, "esc_produced_batches_total") / PARTITIONS,
           "latency count")
     check_pages(cluster, pages, began)
