@@ -26,6 +26,10 @@ std::string interface_of_default_route() {
   return {};
 }
 
+bool ipv6_sockets_reject_ipv4() {
+  return std::ifstream("/proc/sys/net/ipv6/bindv6only").get() == '1';
+}
+
 }  // namespace
 
 bool is_any_address(std::string_view host) {
@@ -33,8 +37,9 @@ bool is_any_address(std::string_view host) {
 }
 
 std::string local_host_for(std::string_view host) {
-  // A socket on "::" accepts IPv4 too, and many containers have no "::1".
-  return std::string(is_any_address(host) ? "127.0.0.1" : host);
+  if (!is_any_address(host)) return std::string(host);
+  // Many containers have no "::1", so IPv4 is preferred wherever the socket accepts it.
+  return host == "::" && ipv6_sockets_reject_ipv4() ? "::1" : "127.0.0.1";
 }
 
 bool is_name(std::string_view host) {

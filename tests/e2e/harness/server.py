@@ -68,6 +68,7 @@ class Escd:
     def __init__(self, binary, data_dir, log_path):
         self.binary, self.data_dir, self.log_path = str(binary), str(data_dir), str(log_path)
         self.process, self.host, self.port = None, "127.0.0.1", None
+        self.listen_host = "127.0.0.1"
         self.needs_login = False  # the harness comes in by the node's own socket then
         self.directory = None  # opened where its path is too long for the address of a socket
 
@@ -101,7 +102,7 @@ class Escd:
         return self
 
     def command(self, *args):
-        return [self.binary, "--data", self.data_dir, "--kafka", f"127.0.0.1:{self.port}", *args]
+        return [self.binary, "--data", self.data_dir, "--kafka", f"{self.listen_host}:{self.port}", *args]
 
     def start(self, *args, env=None, timeout=30):
         self.spawn(*args, env=env)

@@ -1,7 +1,10 @@
 """What a node needs in a container: environment variables, a health check, and an advertised address that only others can reach."""
 
+from pathlib import Path
+
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import Cluster
+from harness.namespaces import Network
 from harness.server import free_ports, run_to_end
 from harness.web import Web
 
@@ -40,6 +43,29 @@ def http_works_if_the_node_cannot_reach_its_advertised_address(context: Context)
     written = web.post("/topics/t", {"records": [{"value": 1}]}, kind="application/vnd.kafka.json.v2+json")
     check_equal(written["offsets"][0]["offset"], 0, f"the offset in {written}")
     check_equal(web.get("/topics/t/partitions/0/offsets")["end_offset"], 1, "the end offset")
+
+
+def check_ipv6_wildcard(context: Context, sysctl: str, client_host: str) -> None:
+    Network(context.defer, 0)
+    Path("/proc/sys/net/ipv6", sysctl).write_text("1", encoding="ascii")
+    options = ("--admin", "[::]:9644")
+    server = context.server()
+    server.listen_host, server.host = "[::]", client_host
+    server.start(*options, "--advertise", "192.0.2.1:9092",  # unreachable in this namespace
+                 "--set", "http.allow_read=true", "--set", "http.allow_changes=true")
+    eventually(lambda: run_to_end(context.escd, "--check-ready", *options)[0] == 0, what="the health check passes")
+    written = Web(9644, client_host).post("/topics/t", {"records": [{"value": 1}]}, kind="application/vnd.kafka.json.v2+json")
+    check_equal(written["offsets"][0]["offset"], 0, f"the offset in {written}")
+
+
+@test()
+def a_node_on_the_ipv6_wildcard_reaches_itself_without_an_ipv6_loopback_address(context: Context) -> None:
+    check_ipv6_wildcard(context, "conf/lo/disable_ipv6", "127.0.0.1")
+
+
+@test()
+def a_node_on_the_ipv6_wildcard_reaches_itself_if_its_sockets_reject_ipv4(context: Context) -> None:
+    check_ipv6_wildcard(context, "bindv6only", "::1")
 
 
 @test()
