@@ -15,11 +15,13 @@ namespace {
 
 constexpr Nanos kConnectTimeout = 5 * kSecond;
 constexpr Nanos kCallTimeout = 30 * kSecond;
+constexpr Nanos kRetryPause = 20 * kMillisecond;
 
 Error kafka_error(std::string_view what, wire::ErrorCode code, wire::NullableString message = std::nullopt) {
   std::string text = std::string(what) + ": " + std::string(wire::to_string(code)) + " (" +
                      std::to_string(static_cast<int>(code)) + ")";
   if (message && !message->empty()) text += ": " + std::string(*message);
+  if (client::passes(code)) return Error{Errc::not_leader, std::move(text)};
   const bool unknown = code == wire::ErrorCode::unknown_topic_or_partition;
   return Error{unknown ? Errc::not_found : Errc::invalid_argument, std::move(text)};
 }
@@ -86,91 +88,18 @@ std::vector<std::string> addresses_of(const Options& options, const TopicMap& kn
   return addresses;
 }
 
-}  // namespace
-
-Result<std::unique_ptr<client::BlockingClient>> open_session(const std::string& address) {
-  const client::Deadline deadline = after(kConnectTimeout);
-  auto connection = client::BlockingClient::connect(address, speaker(), deadline, deadline);
-  if (!connection) return std::unexpected(connection.error());
-  return std::make_unique<client::BlockingClient>(std::move(*connection));
-}
-
-Status renew_session(client::BlockingClient& session) {
-  if (!session.reauthentication_due()) return {};
-  session.set_deadline(after(kCallTimeout));
-  return session.reauthenticate_if_due();
-}
-
-Result<ProducerIdentity> init_producer_id(client::BlockingClient& session) {
+// Repeats `attempt` while it fails with a retriable Kafka error, for at most kCallTimeout.
+auto with_retries(const auto& attempt) {
   const Nanos deadline = monotonic_nanos() + kCallTimeout;
   while (true) {
-    session.set_deadline(after(kCallTimeout));
-    const auto response = session.call<wire::InitProducerIdResponse>(wire::InitProducerIdRequest{});
-    if (!response) return std::unexpected(response.error());
-    const wire::InitProducerIdResponse& body = response->message;
-    if (body.error_code == wire::ErrorCode::none)
-      return ProducerIdentity{.id = body.producer_id, .epoch = body.producer_epoch};
-    if (!client::passes(body.error_code) || monotonic_nanos() > deadline)
-      return std::unexpected(kafka_error("InitProducerId", body.error_code));
-    sleep_until(monotonic_nanos() + 20 * kMillisecond);
+    auto result = attempt();
+    if (result || result.error().code != Errc::not_leader || monotonic_nanos() > deadline) return result;
+    sleep_until(monotonic_nanos() + kRetryPause);
   }
 }
 
-ClusterClient::ClusterClient(const Options& options, const TopicMap& known)
-    : options_(options), cluster_(addresses_of(options, known), speaker()) {}
-
-Result<TopicMap> ClusterClient::find_topic(Nanos time_limit) {
-  auto map = cluster_.find_topic(options_.topic, after(time_limit), client::BlockingCluster::View::of_all);
-  if (map && map->error != wire::ErrorCode::none && map->error != wire::ErrorCode::leader_not_available)
-    return std::unexpected(kafka_error("topic '" + options_.topic + "'", map->error));
-  return map;
-}
-
-Status ClusterClient::create_topic() {
-  std::vector<wire::CreateTopicsRequest::Config> configs;
-  for (const std::string& config : options_.topic_configs) {
-    const std::size_t equals = config.find('=');
-    if (equals == std::string::npos)
-      return fail(Errc::invalid_argument, "--topic-config " + config + ": expected KEY=VALUE");
-    configs.push_back({.name = std::string_view(config).substr(0, equals),
-                       .value = std::string_view(config).substr(equals + 1)});
-  }
-  auto controller = cluster_.controller(after(kCallTimeout));
-  if (!controller) return std::unexpected(controller.error());
-  wire::CreateTopicsRequest::Topic wanted[] = {{}};
-  wanted[0].name = options_.topic;
-  wanted[0].num_partitions = static_cast<std::int32_t>(options_.partitions);
-  wanted[0].replication_factor = options_.replication;
-  wanted[0].configs = configs;
-  wire::CreateTopicsRequest request;
-  request.topics = wanted;
-  const auto response = controller->call<wire::CreateTopicsResponse>(request);
-  if (!response) return std::unexpected(response.error());
-  for (const auto& made : response->message.topics) {
-    if (made.error_code == wire::ErrorCode::none || made.error_code == wire::ErrorCode::topic_already_exists)
-      continue;
-    return std::unexpected(
-        kafka_error("cannot create topic '" + options_.topic + "'", made.error_code, made.error_message));
-  }
-  return {};
-}
-
-Result<TopicMap> ClusterClient::wait_for_leaders(Nanos timeout) {
-  const Nanos deadline = monotonic_nanos() + timeout;
-  while (true) {
-    auto map = find_topic(kCallTimeout);
-    if (map && map->complete()) return map;
-    if (!map && map.error().code != Errc::not_found) return map;
-    if (monotonic_nanos() > deadline) {
-      if (!map) return map;
-      return fail(Errc::timeout, "topic '" + options_.topic + "' has partitions without a leader");
-    }
-    sleep_until(monotonic_nanos() + 20 * kMillisecond);
-  }
-}
-
-Result<std::vector<std::int64_t>> ClusterClient::list_offsets(const TopicMap& map, std::string_view topic,
-                                                              std::int64_t timestamp) {
+Result<std::vector<std::int64_t>> list_offsets_once(const TopicMap& map, std::string_view topic,
+                                                    std::int64_t timestamp) {
   std::vector<std::int64_t> offsets(map.leaders.size(), -1);
   for (const client::Node& node : map.nodes) {
     std::vector<wire::ListOffsetsRequest::Partition> partitions;
@@ -199,6 +128,99 @@ Result<std::vector<std::int64_t>> ClusterClient::list_offsets(const TopicMap& ma
     }
   }
   return offsets;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<client::BlockingClient>> open_session(const std::string& address) {
+  const client::Deadline deadline = after(kConnectTimeout);
+  auto connection = client::BlockingClient::connect(address, speaker(), deadline, deadline);
+  if (!connection) return std::unexpected(connection.error());
+  return std::make_unique<client::BlockingClient>(std::move(*connection));
+}
+
+Status renew_session(client::BlockingClient& session) {
+  if (!session.reauthentication_due()) return {};
+  session.set_deadline(after(kCallTimeout));
+  return session.reauthenticate_if_due();
+}
+
+Result<ProducerIdentity> init_producer_id(client::BlockingClient& session) {
+  return with_retries([&]() -> Result<ProducerIdentity> {
+    session.set_deadline(after(kCallTimeout));
+    const auto response = session.call<wire::InitProducerIdResponse>(wire::InitProducerIdRequest{});
+    if (!response) return std::unexpected(response.error());
+    const wire::InitProducerIdResponse& body = response->message;
+    if (body.error_code != wire::ErrorCode::none)
+      return std::unexpected(kafka_error("InitProducerId", body.error_code));
+    return ProducerIdentity{.id = body.producer_id, .epoch = body.producer_epoch};
+  });
+}
+
+ClusterClient::ClusterClient(const Options& options, const TopicMap& known)
+    : options_(options), cluster_(addresses_of(options, known), speaker()) {}
+
+Result<TopicMap> ClusterClient::find_topic(Nanos time_limit) {
+  auto map = cluster_.find_topic(options_.topic, after(time_limit), client::BlockingCluster::View::of_all);
+  if (map && map->error != wire::ErrorCode::none && map->error != wire::ErrorCode::leader_not_available)
+    return std::unexpected(kafka_error("topic '" + options_.topic + "'", map->error));
+  return map;
+}
+
+Status ClusterClient::create_topic() {
+  return with_retries([this] { return create_topic_once(); });
+}
+
+Status ClusterClient::create_topic_once() {
+  std::vector<wire::CreateTopicsRequest::Config> configs;
+  for (const std::string& config : options_.topic_configs) {
+    const std::size_t equals = config.find('=');
+    if (equals == std::string::npos)
+      return fail(Errc::invalid_argument, "--topic-config " + config + ": expected KEY=VALUE");
+    configs.push_back({.name = std::string_view(config).substr(0, equals),
+                       .value = std::string_view(config).substr(equals + 1)});
+  }
+  auto controller = cluster_.controller(after(kCallTimeout));
+  if (!controller) return std::unexpected(controller.error());
+  wire::CreateTopicsRequest::Topic wanted[] = {{}};
+  wanted[0].name = options_.topic;
+  wanted[0].num_partitions = static_cast<std::int32_t>(options_.partitions);
+  wanted[0].replication_factor = options_.replication;
+  wanted[0].configs = configs;
+  wire::CreateTopicsRequest request;
+  request.topics = wanted;
+  const auto response = controller->call<wire::CreateTopicsResponse>(request);
+  if (!response) return std::unexpected(response.error());
+  for (const auto& made : response->message.topics) {
+    if (made.error_code == wire::ErrorCode::none || made.error_code == wire::ErrorCode::topic_already_exists)
+      continue;
+    return std::unexpected(
+        kafka_error("cannot create topic '" + options_.topic + "'", made.error_code, made.error_message));
+  }
+  return {};
+}
+
+Result<TopicMap> ClusterClient::wait_for_leaders(Nanos topic_timeout) {
+  const Nanos topic_deadline = monotonic_nanos() + topic_timeout;
+  return with_retries([&]() -> Result<TopicMap> {
+    auto map = find_topic(kCallTimeout);
+    if (map && !map->complete())
+      return fail(Errc::not_leader, "topic '" + options_.topic + "' has partitions without a leader");
+    if (!map && map.error().code == Errc::not_found && monotonic_nanos() <= topic_deadline)
+      map.error().code = Errc::not_leader;
+    return map;
+  });
+}
+
+Result<std::vector<std::int64_t>> list_offsets(const Options& options, const TopicMap& known,
+                                               std::int64_t timestamp) {
+  ClusterClient cluster(options, known);
+  return with_retries([&]() -> Result<std::vector<std::int64_t>> {
+    auto map = cluster.wait_for_leaders(kCallTimeout);
+    if (!map) return std::unexpected(map.error());
+    map->leaders.resize(known.leaders.size(), -1);  // a run ignores partitions that were added later
+    return list_offsets_once(*map, options.topic, timestamp);
+  });
 }
 
 }  // namespace esc::bench

@@ -34,16 +34,20 @@ class ClusterClient {
   [[nodiscard]] Result<TopicMap> find_topic(Nanos time_limit);
   // already_exists is not an error.
   [[nodiscard]] Status create_topic();
-  // Waits until every partition has a leader.
-  [[nodiscard]] Result<TopicMap> wait_for_leaders(Nanos timeout);
-  // `timestamp`: -1 latest, -2 earliest. One offset per partition, each asked from its leader.
-  [[nodiscard]] static Result<std::vector<std::int64_t>> list_offsets(const TopicMap& map,
-                                                                      std::string_view topic,
-                                                                      std::int64_t timestamp);
+  // Waits up to 30 seconds until every partition has a leader. An unknown topic is an error after
+  // `topic_timeout`.
+  [[nodiscard]] Result<TopicMap> wait_for_leaders(Nanos topic_timeout);
 
  private:
+  [[nodiscard]] Status create_topic_once();
+
   const Options& options_;
   client::BlockingCluster cluster_;
 };
+
+// Returns one offset for each partition in `known`, from its current leader. `timestamp` is -1 for the latest
+// and -2 for the earliest offset.
+[[nodiscard]] Result<std::vector<std::int64_t>> list_offsets(const Options& options, const TopicMap& known,
+                                                             std::int64_t timestamp);
 
 }  // namespace esc::bench

@@ -236,7 +236,7 @@ RunResult run_produce(const RunInput& input) {
   RunResult result;
   std::vector<std::int64_t> ends(input.map->leaders.size(), 0);
   if (options.consumers > 0) {
-    const auto latest = ClusterClient::list_offsets(*input.map, options.topic, wire::kLatestTimestamp);
+    const auto latest = list_offsets(options, *input.map, wire::kLatestTimestamp);
     if (!latest) {
       result.error = latest.error().message;
       return result;
@@ -300,8 +300,8 @@ RunResult run_produce(const RunInput& input) {
 RunResult run_consume(const RunInput& input) {
   const Options& options = *input.options;
   RunResult result;
-  const auto from = ClusterClient::list_offsets(*input.map, options.topic, wire::kEarliestTimestamp);
-  const auto to = ClusterClient::list_offsets(*input.map, options.topic, wire::kLatestTimestamp);
+  const auto from = list_offsets(options, *input.map, wire::kEarliestTimestamp);
+  const auto to = list_offsets(options, *input.map, wire::kLatestTimestamp);
   if (!from || !to) {
     result.error = (from ? to : from).error().message;
     return result;

@@ -140,9 +140,9 @@ int run_verify(const Options& options) {
   if (!acked) return report_error(acked.error());
   const auto map = prepare_topic(options, false);
   if (!map) return report_error(map.error());
-  auto from = ClusterClient::list_offsets(*map, options.topic, wire::kEarliestTimestamp);
+  auto from = list_offsets(options, *map, wire::kEarliestTimestamp);
   if (!from) return report_error(from.error());
-  const auto to = ClusterClient::list_offsets(*map, options.topic, wire::kLatestTimestamp);
+  const auto to = list_offsets(options, *map, wire::kLatestTimestamp);
   if (!to) return report_error(to.error());
   if (options.verify_from_acked) {
     for (std::size_t p = 0; p < from->size(); ++p) {

@@ -151,6 +151,22 @@ def the_idempotent_benchmark_writes_each_record_once_while_leaders_move(context:
 
 
 @test(timeout=300)
+def the_benchmark_looks_up_offsets_at_the_current_leader(context: Context) -> None:
+    cluster = Cluster(context, tuning=STEADY).start()
+    cluster.create_topic("t", 1)
+    cluster.balance()
+    next_leader = cluster.leaders("t")[0] % 3 + 1
+    command = [str(context.program("esc-bench")), "produce", "--bootstrap", cluster.bootstrap, "--topic", "t", "--partitions", "1",
+               "--consumers", "1", "--rate", "100", "--duration", "1", "--warm-up", "0", "--drain", "120", "--repeat", "3"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as bench:
+        eventually(lambda: cluster.end_offset("t", 0) > 0, what="the first run has begun")
+        eventually(lambda: run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "topic", "lead", "t", "--node", str(next_leader))[0] == 0,
+                   what="another node leads")
+        output = bench.communicate()[0]
+    check_equal(bench.returncode, 0, f"the exit code of esc-bench ({output[-500:]})")
+
+
+@test(timeout=300)
 def the_benchmark_verifies_a_pipeline_that_outlasts_the_reelection_of_its_leader(context: Context) -> None:
     cluster = Cluster(context, tuning=STEADY, groups=1).start()
     cluster.create_topic("t", 1)
