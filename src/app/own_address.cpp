@@ -27,7 +27,8 @@ std::string interface_of_default_route() {
 }
 
 bool ipv6_sockets_reject_ipv4() {
-  return std::ifstream("/proc/sys/net/ipv6/bindv6only").get() == '1';
+  static const bool kRejects = std::ifstream("/proc/sys/net/ipv6/bindv6only").get() == '1';
+  return kRejects;
 }
 
 }  // namespace
