@@ -140,8 +140,8 @@ class RaftGroup final {
 
   // Takes over an incoming peer connection whose Hello has been read.
   void accept(const peer::Hello& hello, io::AcceptedSocket socket);
-  // Sends a small message to RaftGroupObserver::on_service() on another node, at most once. Returns false if
-  // there is no connection or the previous message is still queued.
+  // Sends a message to RaftGroupObserver::on_service() on another node, at most once. Returns false if there
+  // is no connection, the message is too large or the link's queue is full.
   [[nodiscard]] bool send_service(NodeId to, peer::Service service, ByteView payload);
   // Replaces the configured nodes with the node list replicated by Raft group 0. Updates the connections and,
   // on the leader, the Raft membership. An empty list has no effect.

@@ -10,6 +10,8 @@ namespace esc::replica {
 namespace {
 
 constexpr std::uint64_t kSendBytesMax = 1 * kMiB;  // per vectored send; the last frame may exceed it
+// The same for the broker's service messages. A longer send would delay the next entries and heartbeats.
+constexpr std::size_t kBrokerServiceBytesMax = 64 * kKiB;
 
 // Returns the leading entries that fit in `bytes_max`, but at least one, and updates `count` to match.
 ByteView first_entries(ByteView entries, std::uint64_t bytes_max, std::uint32_t& count) {
@@ -37,7 +39,9 @@ void PeerSender::queue(const raft::Message& message) {
 }
 
 bool PeerSender::queue_service(peer::Service service, ByteView payload) {
-  if (service_slot_ != Slot::empty || payload.size() > message_bytes_max_) return false;
+  if (payload.size() > message_bytes_max_) return false;
+  if (service.kind >= kFirstKindAbove) return broker_services_.push(service, payload);
+  if (service_slot_ != Slot::empty) return false;
   service_ = service;
   service_payload_.assign(payload.begin(), payload.end());
   service_slot_ = Slot::waiting;
@@ -53,6 +57,7 @@ void PeerSender::link_down() {
   control_.clear();
   forget_entries();
   service_slot_ = Slot::empty;
+  broker_services_.clear();
   in_flight_ = false;
   if (catch_up_ == CatchUp::ready || catch_up_ == CatchUp::sending) catch_up_ = CatchUp::idle;
 }
@@ -61,12 +66,11 @@ void PeerSender::sent() {
   in_flight_ = false;
   if (catch_up_ == CatchUp::sending) catch_up_ = CatchUp::idle;
   if (service_slot_ == Slot::sending) service_slot_ = Slot::empty;
+  broker_services_.sent();
 }
 
 std::uint32_t PeerSender::flush(peer::Links& links, const FrameRing& ring, wal::Log& wal, Nanos now) {
-  const bool idle =
-      control_.empty() && appends_.empty() && long_.entries.empty() && service_slot_ != Slot::waiting;
-  if (in_flight_ || idle || !links.can_send(peer_)) return 0;
+  if (in_flight_ || !has_queued() || !links.can_send(peer_)) return 0;
   outgoing_.clear();
   pieces_.clear();
   bytes_ = 0;
@@ -74,14 +78,15 @@ std::uint32_t PeerSender::flush(peer::Links& links, const FrameRing& ring, wal::
   sent_at_ = now;
   // Send the member status first, because the peer ignores Raft messages until it has that.
   const bool introduces = service_slot_ == Slot::waiting && service_.kind == kMemberStatus;
-  if (introduces) add_service();
+  if (introduces) add_own_service();
   for (; !control_.empty() && !outgoing_.full(); control_.pop()) add(control_.front(), pieces_.size());
   while (!appends_.empty() && long_.entries.empty() && !outgoing_.full() && !pieces_.full() &&
          bytes_ < kSendBytesMax) {
     if (!add_append(ring, wal)) break;
   }
   if (!long_.entries.empty() && outgoing_.room() >= 2 && pieces_.room() >= 2) add_part();
-  if (service_slot_ == Slot::waiting && !outgoing_.full() && !pieces_.full()) add_service();
+  if (service_slot_ == Slot::waiting && !outgoing_.full() && !pieces_.full()) add_own_service();
+  add_broker_services();
   if (outgoing_.empty()) return 0;
   in_flight_ = true;
   links.send(peer_, std::span<const peer::Outgoing>(outgoing_.begin(), outgoing_.size()));
@@ -96,15 +101,28 @@ void PeerSender::add(const raft::Message& message, std::size_t first_piece) {
   outgoing_.push_back(outgoing);
 }
 
-void PeerSender::add_service() {
+void PeerSender::add_own_service() {
+  add_service(service_, service_payload_);
+  service_slot_ = Slot::sending;
+}
+
+void PeerSender::add_broker_services() {
+  for (std::size_t bytes = 0; bytes < kBrokerServiceBytesMax && !outgoing_.full() && !pieces_.full();) {
+    const std::optional<peer::ServiceQueue::Message> message = broker_services_.take();
+    if (!message) return;
+    add_service(message->service, message->payload);
+    bytes += message->payload.size();
+  }
+}
+
+void PeerSender::add_service(peer::Service service, ByteView payload) {
   const std::size_t first_piece = pieces_.size();
-  if (!service_payload_.empty()) pieces_.push_back({service_payload_.data(), service_payload_.size()});
+  if (!payload.empty()) pieces_.push_back({const_cast<std::byte*>(payload.data()), payload.size()});
   peer::Outgoing outgoing;
-  outgoing.message = service_;
+  outgoing.message = service;
   outgoing.payload =
       std::span<const struct iovec>(pieces_.begin() + first_piece, pieces_.size() - first_piece);
   outgoing_.push_back(outgoing);
-  service_slot_ = Slot::sending;
 }
 
 // Adds the available entries of the oldest queued AppendEntries to the send. Any remainder stays at the front

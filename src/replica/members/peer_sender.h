@@ -5,8 +5,8 @@
 // entries have priority, so heartbeats and votes never wait for such a read. An entry that exceeds the
 // maximum message size is sent in parts, one per send. A full queue drops messages, and Raft retries them.
 //
-// Threading: the Raft group's CPU core. Memory: fixed, except for the WAL read buffer. That buffer is
-// allocated when the peer first lags, and grows temporarily for an oversized entry.
+// Threading: the Raft group's CPU core. Memory: fixed, except for service messages and the WAL read buffer.
+// That buffer is allocated when the peer first lags, and grows temporarily for an oversized entry.
 #pragma once
 
 #include <algorithm>
@@ -18,6 +18,7 @@
 #include "../log/frame_timing.h"
 #include "esc/base/fixed_vector.h"
 #include "esc/peer/links.h"
+#include "esc/peer/service_queue.h"
 #include "esc/replica/frame_ring.h"
 #include "esc/wal/log.h"
 #include "payload_parts.h"
@@ -28,14 +29,17 @@ class PeerSender {
  public:
   // `message_bytes_max` limits the total size of the entries in one message.
   PeerSender(NodeId peer, std::uint32_t message_bytes_max)
-      : peer_(peer), message_bytes_max_(message_bytes_max) {}
+      : peer_(peer),
+        message_bytes_max_(message_bytes_max),
+        broker_services_(4 * std::max<std::size_t>(message_bytes_max, kMiB)) {}
   PeerSender(const PeerSender&) = delete;
   PeerSender& operator=(const PeerSender&) = delete;
 
   [[nodiscard]] NodeId peer() const { return peer_; }
   void queue(const raft::Message& message);
-  // Queues a copy of a service (non-Raft) message. Returns false if the previous one is unsent or the payload
-  // is too large.
+  // Queues a copy of a service (non-Raft) message. Returns false if the payload is too large or there is no
+  // room. The replica's own messages have one slot. The broker's messages have a separate queue, so that
+  // neither kind displaces the other.
   [[nodiscard]] bool queue_service(peer::Service service, ByteView payload);
   // Drops the queued entries after leadership is lost.
   void forget_entries() {
@@ -48,8 +52,7 @@ class PeerSender {
   void sent();
   // Returns true if a queued message, or the reuse of a buffer, depends on sent().
   [[nodiscard]] bool awaits_sent() const {
-    return !control_.empty() || !appends_.empty() || !long_.entries.empty() || service_slot_ != Slot::empty ||
-           catch_up_ == CatchUp::sending;
+    return has_queued() || service_slot_ == Slot::sending || catch_up_ == CatchUp::sending;
   }
 
   // Starts the next send when the link is free. Returns the amount of work done.
@@ -95,7 +98,13 @@ class PeerSender {
   static constexpr std::size_t kMessagesMax = 48;  // per send
   static constexpr std::size_t kPiecesMax = 512;
 
-  void add_service();
+  [[nodiscard]] bool has_queued() const {
+    return !control_.empty() || !appends_.empty() || !long_.entries.empty() ||
+           service_slot_ == Slot::waiting || !broker_services_.empty();
+  }
+  void add_own_service();
+  void add_broker_services();
+  void add_service(peer::Service service, ByteView payload);
   [[nodiscard]] bool add_append(const FrameRing& ring, wal::Log& wal);
   [[nodiscard]] raft::Message take_entries(std::uint32_t count, std::uint64_t bytes);
   void add_part();
@@ -121,6 +130,7 @@ class PeerSender {
   Slot service_slot_ = Slot::empty;
   peer::Service service_;
   std::vector<std::byte> service_payload_;
+  peer::ServiceQueue broker_services_;
 
   CatchUp catch_up_ = CatchUp::idle;
   wal::EntryRead read_;
