@@ -84,6 +84,12 @@ BROKER_ACCESS = [
     (re.compile(r"\bcomponent_of<"),
      ("src/broker/broker.cpp", "include/esc/broker/call.h", "src/broker/core/every_core.h"),
      "component_of() only serves to deliver calls: name the component in the signature of the callback"),
+    (re.compile(r"\b(replica_of|resolve_item)\("),
+     ("include/esc/broker/call.h", "src/broker/core/scatter.h", "src/broker/core/service_router.cpp", "src/broker/fetch/fetch_call.h",
+      "src/broker/fetch/fetch_wait.cpp", "src/broker/api/describe_producers.cpp"),
+     "the node may have no replica of a Raft group: send a RaftGroupCall or a Part, or use local_groups()"),
+    (re.compile(r"\bsend_service\("), ("src/broker/core/service_router.cpp",),
+     "the node may have no link of a Raft group: use peer::Rpc"),
 ]
 BANNED_TEXT = [
     (re.compile(r"\b(TODO|FIXME|XXX|HACK)\b"), "an unfinished note: finish it, or open an issue"),

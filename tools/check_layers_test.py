@@ -69,6 +69,13 @@ class PlantedViolations(unittest.TestCase):
         self.assertEqual([line.split(": ")[0] for line in self.findings() if "component" in line],
                          ["include/esc/broker/request.h:2", *(f"src/broker/fetch/wait.cpp:{line}" for line in (2, 3, 4))])
 
+    def test_only_the_routers_find_replicas_and_links(self) -> None:
+        code = "auto* group = router.replica_of(id);\nauto sent = group->send_service(to, service, {});\n"
+        self.write("src/broker/core/service_router.cpp", code)
+        self.write("src/broker/api/status.cpp", code)
+        self.assertEqual([line.split(": ")[0] for line in self.findings() if "the node may have no" in line],
+                         ["src/broker/api/status.cpp:1", "src/broker/api/status.cpp:2"])
+
     def test_linking_upward(self):
         self.write("src/wal/meson.build", "module_sources = files('wal.cpp')\nmodule_needs = ['replica']\n")
         self.assert_found("src/wal/meson.build", "links replica")

@@ -8,8 +8,8 @@
 #include "cluster/catalog_waiters.h"
 #include "cluster/leader_hints.h"
 #include "cluster/limit_survey.h"
-#include "cluster/quorum_status.h"
 #include "cluster/replica_watch.h"
+#include "core/service_router.h"
 #include "fetch/fetch_call.h"
 #include "fetch/fetch_session.h"
 #include "groups/coordinators.h"
@@ -42,6 +42,7 @@ Component& component_of(Broker& broker) {
 
 ESC_COMPONENT(Broker, broker);
 ESC_COMPONENT(CoreContext, broker.context_);
+ESC_COMPONENT(Router, broker.context_.router());
 ESC_COMPONENT(AdminQueue, broker.controller_->queue());
 ESC_COMPONENT(AdminRelay, broker.controller_->relay());
 ESC_COMPONENT(NodeAdmin, broker.controller_->node_admin());
@@ -56,31 +57,30 @@ ESC_COMPONENT(Coordinators, *broker.coordinators_);
 ESC_COMPONENT(Fetches, *broker.fetches_);
 ESC_COMPONENT(MetadataReceiver, *broker.metadata_receiver_);
 ESC_COMPONENT(ProduceQueue, *broker.produce_queue_);
-ESC_COMPONENT(ProducerIds, *broker.producer_ids_);
-ESC_COMPONENT(QuorumStatus, *broker.quorum_status_);
 ESC_COMPONENT(Quotas, *broker.quotas_);
 ESC_COMPONENT(RecordReader, *broker.record_reader_);
+ESC_COMPONENT(ServiceRouter, *broker.service_router_);
 ESC_COMPONENT(Transactions, *broker.transactions_);
 #undef ESC_COMPONENT
 
 Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const BrokerOptions& options,
                Router& router)
     : context_(env, log, metrics, options, router),
+      service_router_(std::make_unique<ServiceRouter>(context_, std::bind_front(&Broker::serve, this))),
       quotas_(std::make_unique<Quotas>(context_)),
       request_manager_(context_, *quotas_, *this, &handle_request),
       authenticator_(std::make_unique<Authenticator>(context_)),
-      controller_(std::make_unique<Controller>(context_)),
-      coordinators_(std::make_unique<Coordinators>(context_)),
-      transactions_(std::make_unique<Transactions>(context_, *coordinators_, metrics)),
-      catalog_waiters_(std::make_unique<CatalogWaiters>(context_, request_manager_, &run_handler)),
+      committed_catalog_(std::make_unique<CommittedCatalog>()),
+      coordinators_(std::make_unique<Coordinators>(context_, rpc())),
+      transactions_(std::make_unique<Transactions>(context_, rpc(), *coordinators_, metrics)),
+      catalog_waiters_(std::make_unique<CatalogWaiters>(context_, rpc(), request_manager_, &run_handler)),
       leader_hints_(std::make_unique<LeaderHints>(context_, request_manager_)),
       canaries_(std::make_unique<Canaries>(context_)),
       produce_queue_(std::make_unique<ProduceQueue>(context_, request_manager_)),
       fetches_(std::make_unique<Fetches>(context_, request_manager_.response_pool())),
-      producer_ids_(std::make_unique<ProducerIds>(context_)),
-      quorum_status_(std::make_unique<QuorumStatus>(context_)),
+      producer_ids_(std::make_unique<ProducerIds>(rpc())),
       record_reader_(std::make_unique<RecordReader>(context_)),
-      replica_watch_(std::make_unique<ReplicaWatch>(context_)),
+      replica_watch_(std::make_unique<ReplicaWatch>(context_, rpc())),
       group_metrics_(std::make_unique<GroupMetrics>(context_, *coordinators_, *replica_watch_,
                                                     request_manager_.response_pool(), metrics)),
       fetch_sessions_(std::make_unique<FetchSessions>(context_, metrics)),
@@ -89,13 +89,21 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       clients_(std::make_unique<Clients>(ConnectionServices{context_, request_manager_, *authenticator_,
                                                             *quotas_, *fetch_sessions_, *produce_path_})),
       metadata_receiver_(std::make_unique<MetadataReceiver>(context_, *clients_)),
-      audit_topic_(std::make_unique<AuditTopic>(context_)),
+      audit_topic_(std::make_unique<AuditTopic>(context_, rpc())),
       limit_survey_(std::make_unique<LimitSurvey>(context_, *clients_, *coordinators_, *transactions_)) {}
 
 Broker::~Broker() = default;
 
+peer::Rpc& Broker::rpc() {
+  return service_router_->rpc();
+}
+
 void Broker::add_group(replica::RaftGroup& group) {
   context_.add_group(group);
+  if (group.id() == RaftGroupId(0))
+    controller_ = std::make_unique<Controller>(context_, rpc(), group, *committed_catalog_);
+  coordinators_->on_group_added(group);
+  transactions_->on_group_added(group);
   metadata_receiver_->on_group_added(group);
 }
 
@@ -113,6 +121,7 @@ void Broker::close_all() {
 
 void Broker::begin_shutdown() {
   context_.begin_shutdown();
+  rpc().shutdown();
   coordinators_->begin_shutdown();
   transactions_->begin_shutdown();
   clients_->hurry();
@@ -120,9 +129,8 @@ void Broker::begin_shutdown() {
 
 std::uint32_t Broker::do_work(Nanos now) {
   request_manager_.begin_iteration(now);
-  std::uint32_t work = controller_->do_work(now);
-  work += metadata_receiver_->do_work() + coordinators_->do_work(now) + producer_ids_->do_work(now) +
-          quorum_status_->do_work(now);
+  std::uint32_t work = controller_ == nullptr ? 0 : controller_->do_work(now);
+  work += metadata_receiver_->do_work() + coordinators_->do_work(now) + producer_ids_->do_work(now);
   group_metrics_->do_work(now);
   replica_watch_->do_work(now);
   limit_survey_->do_work(now);
@@ -134,8 +142,9 @@ std::uint32_t Broker::do_work(Nanos now) {
   context_.denials().do_work(now);
   context_.omissions().do_work(now);
   context_.audit().do_work(now);
-  work += audit_topic_->do_work(now) + canaries_->do_work(now);
-  // Transactions run last, to batch this iteration's messages and let the others use the peer links first.
+  audit_topic_->do_work(now);
+  work += canaries_->do_work(now);
+  // Transactions run last, to batch this iteration's messages.
   return work + transactions_->do_work(now);
 }
 

@@ -61,7 +61,7 @@ void start_controller(Broker& broker) {
 }
 
 const replica::Catalog& committed_catalog(Broker& broker) {
-  return broker.controller().catalog();
+  return broker.committed_catalog().state();
 }
 
 bool serves(const Broker& broker) {

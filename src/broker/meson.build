@@ -1,6 +1,7 @@
 module_sources = files(
   'settings/node_settings.cpp', 'settings/quota_keys.cpp', 'settings/topic_key_help.cpp', 'settings/topic_keys.cpp', 'settings/topic_settings.cpp',
   'core/access.cpp', 'core/audit.cpp', 'core/cluster_view.cpp', 'core/core_context.cpp', 'core/limits.cpp', 'core/metrics.cpp', 'core/denials.cpp',
+  'core/service_router.cpp',
   'requests/buffer_pool.cpp', 'requests/client_history.cpp', 'requests/clients.cpp', 'requests/connection.cpp', 'requests/authentication.cpp', 'requests/memory_queue.cpp', 'requests/quotas.cpp',
   'requests/connection_detach.cpp', 'requests/connection_mover.cpp', 'requests/request_manager.cpp', 'requests/request_memory.cpp',
   'cluster/client_address.cpp', 'cluster/redirect.cpp', 'cluster/in_sync_message.cpp', 'cluster/catalog_waiters.cpp', 'cluster/leader_hints.cpp',
@@ -11,7 +12,7 @@ module_sources = files(
   'groups/coordinators.cpp', 'groups/forwarded_reads.cpp', 'groups/group_metrics.cpp', 'groups/lag_metrics.cpp', 'groups/lag_survey.cpp',
   'transactions/transaction_router.cpp', 'transactions/transactions.cpp',
   'admin/admin_queue.cpp', 'admin/admin_relay.cpp', 'admin/controller.cpp', 'admin/initial_sizing.cpp',
-  'admin/metadata_receiver.cpp',
+  'admin/committed_catalog.cpp', 'admin/metadata_receiver.cpp',
   'admin/audit_topic.cpp', 'admin/budget_publisher.cpp', 'admin/canaries.cpp', 'admin/node_admin.cpp', 'admin/node_addresses.cpp', 'admin/admin_audit.cpp', 'admin/admin_codec.cpp',
   'admin/admin_validation.cpp', 'admin/reconciler.cpp', 'admin/authorization_watch.cpp', 'admin/upgrade.cpp', 'admin/user_change.cpp',
   'broker.cpp', 'lifecycle.cpp', 'raft_callbacks.cpp',

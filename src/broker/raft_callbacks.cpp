@@ -6,6 +6,7 @@
 #include "cluster/quorum_status.h"
 #include "cluster/replica_watch.h"
 #include "core/every_core.h"
+#include "core/service_router.h"
 #include "esc/base/byte_codec.h"
 #include "esc/broker/broker.h"
 #include "esc/broker/services.h"
@@ -31,7 +32,7 @@ Status evaluate(bool known, RaftGroupId group, Index index) {
 }  // namespace
 
 Status Broker::on_metadata(RaftGroupId, Index index, ByteView command) {
-  return evaluate(controller_->on_metadata(index, command), RaftGroupId(0), index);
+  return evaluate(committed_catalog_->apply(index, command), RaftGroupId(0), index);
 }
 
 Status Broker::on_coordinator(RaftGroupId group, Index index, WallMs timestamp, ByteView command) {
@@ -49,12 +50,13 @@ void Broker::on_branch_ended(RaftGroupId group, Index index, WallMs timestamp, s
 
 void Broker::on_level(RaftGroupId group, FeatureLevel level) {
   // Before the controller starts, some cores may not be running.
-  if (group == RaftGroupId(0) && controller_->live()) controller_->upgrade().on_level(level);
+  if (group == RaftGroupId(0) && controller_ != nullptr && controller_->live())
+    controller_->upgrade().on_level(level);
 }
 
 void Broker::save_metadata(RaftGroupId group, std::vector<std::byte>& out) {
   std::vector<std::byte> part;
-  if (group == RaftGroupId(0)) controller_->save(part);
+  if (group == RaftGroupId(0)) committed_catalog_->state().save(part);
   std::vector<std::byte> ids;
   transactions_->save(group, ids);
   ByteWriter writer(out);
@@ -67,7 +69,7 @@ void Broker::save_metadata(RaftGroupId group, std::vector<std::byte>& out) {
 }
 
 void Broker::begin_saving_metadata(RaftGroupId group, StateRecords& out, bool everything) {
-  if (group == RaftGroupId(0)) controller_->save(out, everything);
+  if (group == RaftGroupId(0)) committed_catalog_->save(out, everything);
   coordinators_->begin_saving(group, out, everything);
   transactions_->begin_saving(group, out, everything);
 }
@@ -80,7 +82,7 @@ Status Broker::load_metadata(RaftGroupId group, ByteView state) {
   if (state.empty()) return {};
   ByteReader reader(state);
   const auto version = reader.number<std::uint32_t>();
-  if (version < kMetadataVersion && group == RaftGroupId(0)) return controller_->load(state);
+  if (version < kMetadataVersion && group == RaftGroupId(0)) return committed_catalog_->load(state);
   if (version != kMetadataVersion && version != kWithTransactions) {
     return fail(Errc::unsupported,
                 "the metadata in the checkpoint has version " + std::to_string(version) +
@@ -91,7 +93,7 @@ Status Broker::load_metadata(RaftGroupId group, ByteView state) {
   const ByteView ids = version == kWithTransactions ? reader.blob() : ByteView();
   if (!reader.at_end()) return fail(Errc::corruption, "cannot decode the metadata in the checkpoint");
   if (group == RaftGroupId(0)) {
-    if (Status status = controller_->load(catalog); !status) return status;
+    if (Status status = committed_catalog_->load(catalog); !status) return status;
   }
   if (Status status = transactions_->load(group, ids); !status) return status;
   return groups.empty() ? Status{} : coordinators_->load(group, groups);
@@ -101,41 +103,37 @@ void Broker::on_partition(RaftGroupId, replica::Partition& partition) {
   metadata_receiver_->on_partition(partition);
 }
 
-// Dispatches all service messages from other nodes (esc/broker/services.h).
 void Broker::on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) {
-  switch (service.kind) {
+  service_router_->receive({.address = {group, from}, .service = service}, payload);
+}
+
+void Broker::serve(replica::RaftGroup& group, const peer::RpcCaller& caller, ByteView payload) {
+  switch (caller.service.kind) {
     case kServiceProducerIdRequest:
-    case kServiceProducerId: return producer_ids_->on_service(group, from, service, payload);
-    case kServiceAudit:
-    case kServiceAuditStored: return audit_topic_->on_service(group, from, service, payload);
-    case kServiceOffsetRead:
-    case kServiceOffsetReadIndex:
-      return coordinators_->forwarded_reads().on_service(group, from, service, payload);
-    case kServiceInSync: return replica_watch_->on_in_sync(group, from, service.tag, payload);
-    case kServiceBalance: return context_.group(group)->hurry_balance();
-    case kServiceTransactions: return transactions_->on_service(group, payload);
+      return producer_ids_->on_request(group, caller, context_.env().clock.now());
+    case kServiceAudit: return audit_topic_->store(group, caller, payload);
+    case kServiceOffsetRead: return coordinators_->forwarded_reads().on_request(group, caller, payload);
+    case kServiceInSync:
+      return replica_watch_->on_in_sync(group.id(), caller.address.node, caller.service.tag, payload);
+    case kServiceBalance: return group.hurry_balance();
+    case kServiceTransactions: return transactions_->on_messages(group.id(), payload);
+    case kServiceQuorumRequest: return report_quorum(context_, rpc(), group, caller);
+    case kServiceForwardedRequest: return catalog_waiters_->on_request(caller, payload);
     default: break;
   }
-  if (group != RaftGroupId(0)) return;
-  switch (service.kind) {
-    case kServiceQuorumRequest:
-    case kServiceQuorum: return quorum_status_->on_service(from, service, payload);
-    case kServiceForwardedRequest:
-    case kServiceForwardedResponse: return catalog_waiters_->on_service(from, service, payload);
-    default: break;
-  }
-  if (!controller_->live()) return;
-  switch (service.kind) {
+  if (group.id() == RaftGroupId(0) && controller_->live()) serve_controller(caller, payload);
+}
+
+void Broker::serve_controller(const peer::RpcCaller& caller, ByteView payload) {
+  const NodeId from = caller.address.node;
+  switch (caller.service.kind) {
     case kServiceCreateTopics: return controller_->on_requested_changes(payload);
-    case kServiceAdmin: return controller_->on_admin_requests(from, service.tag, payload);
-    case kServiceAdminDone: return controller_->relay().on_outcomes(service.tag, payload);
+    case kServiceAdmin: return controller_->on_admin_requests(caller, payload);
     case kServiceLevels: return controller_->upgrade().on_heard(payload);
-    case kServiceCatalogKnown: return controller_->queue().known_at(from, Index(service.tag));
+    case kServiceCatalogKnown: return controller_->queue().known_at(from, Index(caller.service.tag));
     case kServiceHome: return controller_->node_admin().on_address_report(from, payload);
-    case kServiceCoresRequest:
-    case kServiceCores: return controller_->sizing().on_service(from, service);
-    case kServiceLease:
-    case kServiceLeaseGiven: return controller_->authorization().on_service(from, service, payload);
+    case kServiceCoresRequest: return controller_->sizing().on_request(caller);
+    case kServiceLease: return controller_->authorization().on_request(caller);
     default: break;
   }
 }
@@ -151,7 +149,8 @@ void Broker::on_leader_changed(RaftGroupId group, NodeId leader, Term term) {
 }
 
 void Broker::announce_leader(RaftGroupId group, NodeId leader, Term term) {
-  RaftGroupView view = context_.cluster().group(group);
+  const LeaderView& known = context_.cluster().group(group);
+  LeaderView view = known;
   if (leader != NodeId(0) && (leader != view.last_leader || view.leader == NodeId(0))) {
     view.previous_leader = view.last_leader;
     view.last_leader = leader;
@@ -160,8 +159,10 @@ void Broker::announce_leader(RaftGroupId group, NodeId leader, Term term) {
   if (leader == NodeId(0) && view.leader != NodeId(0)) view.lost_at = context_.env().clock.now();
   view.leader = leader;
   view.term = term;
-  notify_every_core(context_.router(),
-                    [group, view](CoreContext& target) { target.cluster().set_group(group, view); });
+  notify_every_core<Broker>(context_.router(), [group, view](Broker& target) {
+    target.context().router().group_table().set_leader(group, view);
+    target.rpc().on_leader_changed(group);
+  });
 }
 
 }  // namespace esc::broker

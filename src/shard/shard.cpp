@@ -41,6 +41,7 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, Node& node, obs::LogSo
               [this](replica::RaftGroup& group) { broker_.add_group(group); }) {
   outbox_.reserve(1024);
   placement_.extend(options.broker.groups, leader_share());
+  route_groups();
 }
 
 Shard::~Shard() = default;
@@ -162,7 +163,7 @@ void Shard::open_peer_listener() {
   peer_listener_ = std::make_unique<PeerListener>(env_, log_, [this](std::unique_ptr<PeerHandoff> visit) {
     // Raft group 0 sends the rejection if this node does not have the requested Raft group.
     const RaftGroupId group = visit->hello.group;
-    const CoreId target = core_of(group.value() < growth_->opened() ? group : RaftGroupId(0));
+    const CoreId target = placement_.core_of(group.value() < growth_->opened() ? group : RaftGroupId(0));
     if (target == options_.core) return receive_peer(visit.release());
     post(target, {.kind = MessageKind::peer, .visit = visit.release()});
   });
@@ -223,6 +224,12 @@ LeaderShare Shard::leader_share() const {
 void Shard::raise_group_count(replica::RaftGroupCount count, const RaftGroupPlacement& placement) {
   placement_ = placement;
   broker_.context().raise_group_count(count);
+  route_groups();
+}
+
+void Shard::route_groups() {
+  for (RaftGroupId id(0); id.value() < placement_.size(); ++id)
+    group_table().set_core(id, placement_.core_of(id));
 }
 
 // --- the main loop ---

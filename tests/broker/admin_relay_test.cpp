@@ -7,6 +7,7 @@
 #include "../../src/broker/admin/authorization_lease.h"
 #include "esc/base/prng.h"
 #include "esc/broker/services.h"
+#include "peer/rpc_world.h"
 
 namespace esc::broker {
 namespace {
@@ -14,40 +15,33 @@ namespace {
 using wire::ErrorCode;
 using Operation = ConfigChange::Operation;
 
-struct Sent {
-  NodeId to;
-  peer::Service service;
-  std::vector<std::byte> payload;
-};
+using Sent = peer::test::RpcNode::Sent;
 
 // A node that records everything that its relay sends, applies and replies.
-struct RelayNode {
-  explicit RelayNode(std::uint64_t tags_from = 0)
-      : relay({.send =
-                   [this](NodeId to, peer::Service service, ByteView payload) {
-                     if (link_busy) return false;
-                     sent.push_back({to, service, {payload.begin(), payload.end()}});
-                     return true;
-                   },
-               .linked = [this](NodeId) { return linked; },
-               .sure = [this](NodeId) { return sure; },
-               .apply_change = [this](AdminCall& call) { here.push_back(&call); },
-               .reply = [this](AdminCall& call) { replied.push_back(&call); },
-               .allowed = [this](const AdminCall&) { return allowed; }},
-              tags_from) {}
+struct RelayNode : peer::test::RpcNode {
+  RelayNode()
+      : relay(rpc, {.linked = [this](NodeId) { return linked; },
+                    .sure = [this](NodeId) { return sure; },
+                    .apply_change = [this](AdminCall& call) { here.push_back(&call); },
+                    .reply = [this](AdminCall& call) { replied.push_back(&call); },
+                    .allowed = [this](const AdminCall&) { return allowed; }}) {}
+
+  // Decodes a message as if node 1 had sent it.
+  std::unique_ptr<AdminCall> accept(std::uint64_t tag, ByteView payload) {
+    return relay.accept({.address = {.node = NodeId(1)}, .service = {kServiceAdmin, tag}}, payload);
+  }
 
   AdminRelay::View& turn(Nanos later = kMillisecond) {
     view.now += later;
+    advance(later);
     relay.do_work(view);
     return view;
   }
 
   bool linked = true;
   bool sure = false;
-  bool link_busy = false;
   bool allowed = true;
   AdminRelay::View view{.now = kSecond, .leader = NodeId(2)};
-  std::vector<Sent> sent;
   std::vector<AdminCall*> here;
   std::vector<AdminCall*> replied;
   AdminRelay relay;
@@ -84,7 +78,7 @@ void apply_change(RelayNode& asker, RelayNode& leader, ErrorCode code, Index ind
   ASSERT_FALSE(asker.sent.empty());
   const Sent asked = asker.sent.back();
   ASSERT_EQ(asked.service.kind, kServiceAdmin);
-  const auto call = leader.relay.accept(NodeId(1), asked.service.tag, asked.payload);
+  const auto call = leader.accept(asked.service.tag, asked.payload);
   ASSERT_NE(call, nullptr);
   for (CatalogRequest& admin_request : call->admin_requests) {
     admin_request.reject(code, code != ErrorCode::none ? "for a reason" : "");
@@ -94,9 +88,9 @@ void apply_change(RelayNode& asker, RelayNode& leader, ErrorCode code, Index ind
   leader.turn();
   ASSERT_FALSE(leader.sent.empty());
   const Sent answer = leader.sent.back();
-  EXPECT_EQ(answer.to, NodeId(1));
+  EXPECT_EQ(answer.to.node, NodeId(1));
   ASSERT_EQ(answer.service.kind, kServiceAdminDone);
-  asker.relay.on_outcomes(answer.service.tag, answer.payload);
+  asker.rpc.on_response({asked.to, answer.service}, answer.payload);
 }
 
 TEST(AdminRelay, a_call_arrives_at_the_leader_with_all_its_orders) {
@@ -106,9 +100,9 @@ TEST(AdminRelay, a_call_arrives_at_the_leader_with_all_its_orders) {
   node.relay.take(*call, node.view.now);
   node.turn();
   ASSERT_EQ(node.sent.size(), 1u);
-  EXPECT_EQ(node.sent[0].to, NodeId(2));
+  EXPECT_EQ(node.sent[0].to.node, NodeId(2));
   RelayNode leader;
-  const auto got = leader.relay.accept(NodeId(1), 5, node.sent[0].payload);
+  const auto got = leader.accept(5, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
   EXPECT_TRUE(got->validate_only);
   ASSERT_EQ(got->admin_requests.size(), 2u);
@@ -161,7 +155,7 @@ TEST(AdminRelay, a_change_of_a_configuration_is_asked_of_the_next_leader_when_th
   node.view.leader = NodeId(3);
   node.turn();
   ASSERT_EQ(node.sent.size(), 2u);
-  EXPECT_EQ(node.sent[1].to, NodeId(3));
+  EXPECT_EQ(node.sent[1].to.node, NodeId(3));
   // The first answer comes late: it is nobody's any more.
   RelayNode leader;
   std::swap(node.sent[0], node.sent[1]);
@@ -197,7 +191,7 @@ TEST(AdminRelay, what_a_leader_has_not_done_when_it_loses_its_office_is_asked_of
   apply_change(node, leader, ErrorCode::not_controller, Index(0));
   node.turn(AdminRelay::kAskAgainAfter);
   ASSERT_EQ(node.sent.size(), 2u);
-  EXPECT_EQ(node.sent[1].to, NodeId(3));
+  EXPECT_EQ(node.sent[1].to.node, NodeId(3));
   apply_change(node, leader, ErrorCode::none, Index(0));
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
@@ -231,7 +225,7 @@ TEST(AdminRelay, an_old_leader_that_stands_still_is_not_waited_for_for_ever) {
   node.view.leader = NodeId(3);
   node.turn();
   ASSERT_EQ(node.sent.size(), 3u) << "what may be done twice is asked of the next one at once";
-  EXPECT_EQ(node.sent[2].to, NodeId(3));
+  EXPECT_EQ(node.sent[2].to.node, NodeId(3));
   EXPECT_FALSE(changes->admin_requests[0].settled);
   node.turn(AdminRelay::kFinalResponseTimeout);
   ASSERT_EQ(node.replied, std::vector<AdminCall*>{creates});
@@ -346,7 +340,7 @@ TEST(AdminRelay, what_was_refused_here_is_not_asked_of_the_leader) {
   node.turn();
   ASSERT_EQ(node.sent.size(), 1u);
   RelayNode leader;
-  const auto got = leader.relay.accept(NodeId(1), 1, node.sent[0].payload);
+  const auto got = leader.accept(1, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
   ASSERT_EQ(got->admin_requests.size(), 1u);
   EXPECT_EQ(got->admin_requests[0].asked, retention("other").asked);
@@ -374,22 +368,24 @@ TEST(AdminRelay, more_orders_than_a_message_has_room_for_go_in_several) {
 
 TEST(AdminRelay, a_link_that_is_busy_is_tried_again) {
   RelayNode node;
-  node.link_busy = true;
+  node.rejects = true;
   ask(node, {retention("orders")});
   EXPECT_TRUE(node.sent.empty());
-  node.link_busy = false;
+  node.rejects = false;
   node.turn();
   EXPECT_EQ(node.sent.size(), 1u);
+}
+
+TEST(AdminRelay, a_late_response_does_not_reach_the_finished_call) {
+  RelayNode node;
   RelayNode leader;
-  leader.link_busy = true;
-  const auto got = leader.relay.accept(NodeId(1), 1, node.sent[0].payload);
-  ASSERT_NE(got, nullptr);
-  leader.relay.respond(*got);
-  leader.turn();
-  EXPECT_TRUE(leader.sent.empty());
-  leader.link_busy = false;
-  leader.turn();
-  EXPECT_EQ(leader.sent.size(), 1u);
+  AdminCall* const call = ask(node, {creation("new")});
+  node.linked = false;
+  node.turn();
+  ASSERT_EQ(node.replied.size(), 1u);
+  apply_change(node, leader, ErrorCode::none, Index(9));
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
+  EXPECT_EQ(call->last_index, Index(0));
 }
 
 TEST(AdminRelay, a_leader_takes_a_limited_number_of_calls_of_others) {
@@ -397,8 +393,8 @@ TEST(AdminRelay, a_leader_takes_a_limited_number_of_calls_of_others) {
   ask(node, {retention("orders")});
   RelayNode leader;
   for (std::size_t i = 0; i < AdminRelay::kForOthersMax; ++i)
-    ASSERT_NE(leader.relay.accept(NodeId(1), i, node.sent[0].payload), nullptr);
-  EXPECT_EQ(leader.relay.accept(NodeId(1), 1, node.sent[0].payload), nullptr);
+    ASSERT_NE(leader.accept(i, node.sent[0].payload), nullptr);
+  EXPECT_EQ(leader.accept(1, node.sent[0].payload), nullptr);
 }
 
 TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
@@ -406,13 +402,15 @@ TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
   ask(node, {retention("orders"), creation("new")});
   const std::vector<std::byte> asked = node.sent[0].payload;
   RelayNode leader;
-  const auto got = leader.relay.accept(NodeId(1), node.sent[0].service.tag, asked);
+  const auto got = leader.accept(node.sent[0].service.tag, asked);
   ASSERT_NE(got, nullptr);
   leader.relay.respond(*got);
   leader.turn();
   const std::vector<std::byte> answer = leader.sent[0].payload;
-  for (std::size_t bytes = 0; bytes < answer.size(); ++bytes)
-    node.relay.on_outcomes(node.sent[0].service.tag, ByteView(answer).first(bytes));
+  for (std::size_t bytes = 0; bytes < answer.size(); ++bytes) {
+    node.respond_to(node.sent.back(), ByteView(answer).first(bytes));
+    ask(node, {retention("orders"), creation("new")});
+  }
   node.turn();
   EXPECT_TRUE(node.replied.empty());
   Prng prng(3);
@@ -422,7 +420,7 @@ TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
       broken[prng.next() % broken.size()] = static_cast<std::byte>(prng.next());
     broken.resize(broken.size() - prng.next() % 3);
     RelayNode fresh;
-    const auto decoded = fresh.relay.accept(NodeId(1), 1, broken);
+    const auto decoded = fresh.accept(1, broken);
     if (decoded == nullptr) continue;
     EXPECT_LE(decoded->admin_requests.size(), 2u);
     fresh.relay.respond(*decoded);

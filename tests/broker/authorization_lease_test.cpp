@@ -21,34 +21,34 @@ constexpr std::uint32_t kOwnSocket = 1;  // the node's own
 // --- the lease ------------------------------------------------------------------------------------------
 
 TEST(AuthorizationLease, counts_from_the_question_once_the_catalog_is_known) {
-  AuthorizationLease lease(100);
+  AuthorizationLease lease;
   ASSERT_TRUE(lease.is_due(kSecond));
-  const std::uint64_t tag = lease.next_tag();
   lease.asked(kSecond);
   EXPECT_FALSE(lease.is_due(kSecond));
-  lease.answered(tag, Index(7));
+  lease.granted(kSecond, Index(7));
   EXPECT_FALSE(lease.extend(Index(6)));
   EXPECT_TRUE(lease.extend(Index(7)));
   EXPECT_EQ(lease.until(), 6 * kSecond);
 }
 
 TEST(AuthorizationLease, does_not_end_earlier_by_an_older_answer) {
-  AuthorizationLease lease(0);
+  AuthorizationLease lease;
   lease.asked(kSecond);
   lease.asked(2 * kSecond);
-  lease.answered(2, Index(1));
+  lease.granted(2 * kSecond, Index(1));
   EXPECT_TRUE(lease.extend(Index(1)));
-  lease.answered(1, Index(1));
+  lease.granted(kSecond, Index(1));
   EXPECT_FALSE(lease.extend(Index(1)));
   EXPECT_EQ(lease.until(), 7 * kSecond);
 }
 
-TEST(AuthorizationLease, an_answer_to_the_process_before_counts_for_nothing) {
-  AuthorizationLease lease(100);
-  lease.asked(kSecond);
-  lease.answered(1, Index(0));
-  EXPECT_FALSE(lease.extend(Index(9)));
-  EXPECT_EQ(lease.until(), 0);
+TEST(AuthorizationLease, a_lagging_node_uses_the_newest_grant_whose_index_it_has_applied) {
+  AuthorizationLease lease;
+  for (std::int64_t second = 1; second <= 20; ++second)
+    lease.granted(second * kSecond, Index(static_cast<std::uint64_t>(second)));
+  EXPECT_FALSE(lease.extend(Index(15))) << "these grants have expired";
+  EXPECT_TRUE(lease.extend(Index(17)));
+  EXPECT_EQ(lease.until(), 17 * kSecond + AuthorizationLease::kLasts);
 }
 
 TEST(GivenLeases, are_over_soon_after_the_last_question_or_the_change) {
@@ -226,7 +226,7 @@ struct BatchOnItsWay : testing::Test {
     set({{"kafka.rights", "on"}});
     allow("User:ANONYMOUS", auth::Operation::write);
     ASSERT_TRUE(world.turn_until([&] { return world.broker->context().knows_authorization(); }));
-    world.core_count = 2;
+    world.set_cores(2);
   }
   void set(replica::Settings settings) {
     world.apply_metadata(replica::SetSettings{settings_of_all_nodes(), std::move(settings)});

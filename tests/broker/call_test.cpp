@@ -31,7 +31,7 @@ void send_traced_to_side_thread(Router& router, const std::shared_ptr<std::strin
 
 TEST(Calls, the_router_frees_a_heap_call_after_its_callbacks) {
   World world(1);
-  world.core_count = 2;
+  world.set_cores(2);
   const std::array traces = {std::make_shared<std::string>(), std::make_shared<std::string>(),
                              std::make_shared<std::string>()};
   send_traced(world, CoreId(0), traces[0]);
@@ -48,7 +48,7 @@ TEST(Calls, the_router_frees_the_calls_in_flight_when_the_node_stops) {
   const auto steps = std::make_shared<std::string>();
   {
     World world(1);
-    world.core_count = 2;
+    world.set_cores(2);
     send_traced(world, CoreId(1), steps);
     send_traced_to_side_thread(world, steps);
     ask_every_core(world, [](CoreContext&) {}, [kept = steps](auto&) { *kept += "gathered"; });

@@ -75,7 +75,7 @@ TEST_F(ListedClients, omit_internal_clients_other_listeners_and_silent_connectio
 
 TEST_F(ListedClients, are_summed_over_all_cores) {
   (void)connect("billing");
-  world.core_count = 2;  // both cores are this broker
+  world.set_cores(2);  // both cores are this broker
   const auto clients = list().clients;
   ASSERT_EQ(clients.size(), 1u);
   EXPECT_EQ(clients[0].open_connections, 2);

@@ -117,9 +117,9 @@ TEST(Leader, metadata_name_those_that_follow) {
   world.apply_topic("orders", {1});
   world.turn_for(200 * kMillisecond);
   EXPECT_EQ(in_sync(world), (std::vector<std::int32_t>{1})) << "the others are no members of its groups";
-  world.broker->context().cluster().set_in_sync(RaftGroupId(1), {NodeId(1), NodeId(3)});
+  world.group_table().set_in_sync(RaftGroupId(1), {NodeId(1), NodeId(3)});
   EXPECT_EQ(in_sync(world), (std::vector<std::int32_t>{1, 3}));
-  world.broker->context().cluster().set_in_sync(RaftGroupId(0), {NodeId(2)});
+  world.group_table().set_in_sync(RaftGroupId(0), {NodeId(2)});
   EXPECT_EQ(in_sync(world), (std::vector<std::int32_t>{1, 3})) << "another group's";
 }
 

@@ -210,7 +210,7 @@ TEST_F(FetchProgress, aborted_records_are_listed_when_another_partition_needs_a_
   write(nullptr, 1, 10, other_core);
   write(writers.data(), 1, 10);
   end(writers[0], false);
-  world.core_count = 2;
+  world.set_cores(2);
   using Part = wire::FetchRequest::Partition;
   const std::array parts = {Part{.partition = same_core, .partition_max_bytes = 5000},
                             Part{.partition = 0, .partition_max_bytes = 5000},

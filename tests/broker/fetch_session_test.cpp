@@ -337,7 +337,7 @@ class FetchSessionWatch : public FetchSessionTest, public testing::WithParamInte
  protected:
   void SetUp() override {
     FetchSessionTest::SetUp();
-    world.core_count = GetParam();
+    world.set_cores(GetParam());
     session = begin();
   }
   // Sends the session's next request, which may wait for a minute.
@@ -360,9 +360,9 @@ class FetchSessionWatch : public FetchSessionTest, public testing::WithParamInte
 INSTANTIATE_TEST_SUITE_P(Cores, FetchSessionWatch, testing::Values(1U, 2U));
 
 TEST_P(FetchSessionWatch, a_fetch_inspects_only_changed_partitions) {
-  world.core_count = 1;
+  world.set_cores(1);
   ASSERT_EQ(world.create_topic("wide", -1, 500), ErrorCode::none);
-  world.core_count = GetParam();
+  world.set_cores(GetParam());
   SessionRequest more{.session = session, .epoch = ++epoch};
   for (std::int32_t i = 0; i < 500; ++i) more.offsets[{"wide", i}] = 0;
   ASSERT_EQ(fetch(world, more).parts.size(), 500u);
@@ -422,9 +422,9 @@ TEST_P(FetchSessionWatch, a_response_has_all_batches_of_a_commit) {
 TEST_P(FetchSessionWatch, a_deleted_partition_ends_the_wait) {
   poll();
   EXPECT_FALSE(responds());
-  world.core_count = 1;
+  world.set_cores(1);
   world.apply_deletion("orders");
-  world.core_count = GetParam();
+  world.set_cores(GetParam());
   ASSERT_TRUE(responds());
   EXPECT_EQ(receive(world).parts.at({"orders", 1}).seen.code, ErrorCode::unknown_topic_or_partition);
 }
@@ -611,7 +611,7 @@ class SteadySession {
     const auto producer = world_.call<wire::InitProducerIdResponse>(
         wire::InitProducerIdRequest{.transactional_id = "id", .transaction_timeout_ms = 600'000}, 5);
     owner_ = {producer.producer_id, producer.producer_epoch};
-    world_.core_count = seed % 2 == 0 ? 1 : 2;
+    world_.set_cores(seed % 2 == 0 ? 1 : 2);
     for (std::int32_t i = 0; i < kCount; ++i) seek({"orders", i}, 0);
   }
 

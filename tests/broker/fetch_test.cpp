@@ -125,7 +125,7 @@ TEST(FetchFromTwoCores, ends_when_the_own_core_has_records_and_the_other_has_non
   const std::int32_t own = partitions[0].group == RaftGroupId(0) ? 0 : 1;
   ASSERT_NE(partitions[0].group, partitions[1].group);
   ASSERT_NO_FATAL_FAILURE(produce_at(world, own, 0));
-  world.core_count = 2;
+  world.set_cores(2);
   const std::array parts = {wire::FetchRequest::Partition{.partition = 0, .partition_max_bytes = 1 << 20},
                             wire::FetchRequest::Partition{.partition = 1, .partition_max_bytes = 1 << 20}};
   const std::array topics = {wire::FetchRequest::Topic{.topic = "orders", .partitions = parts}};

@@ -171,7 +171,7 @@ TEST_F(Memory, the_time_limit_of_a_reader_starts_with_its_response) {
 // Each batch is larger than the first buffer of a fetch, and the read runs on another core. The readers
 // arrive while the crowd tries its first buffers.
 TEST_F(Memory, a_reader_that_needs_a_larger_buffer_keeps_its_position) {
-  world.core_count = 2;
+  world.set_cores(2);
   ASSERT_EQ(world.create_topic("large", -1, 2), wire::ErrorCode::none);
   const auto& partitions = world.broker->context().cluster().catalog().find("large")->partitions;
   const std::int32_t remote = partitions[0].group == RaftGroupId(1) ? 0 : 1;

@@ -86,10 +86,10 @@ struct LaterGroup : testing::Test {
 
 TEST_F(LaterGroup, gets_partitions_once_somebody_leads_it) {
   const RaftGroupView led = world.broker->context().cluster().group(RaftGroupId(1));
-  world.broker->context().cluster().set_group(RaftGroupId(1), RaftGroupView{});
+  world.group_table().set_leader(RaftGroupId(1), LeaderView{});
   ASSERT_EQ(world.create_topic("before", -1, 4), ErrorCode::none);
   EXPECT_EQ(groups_of("before"), (std::vector<std::uint32_t>{0, 0, 0, 0}));
-  world.broker->context().cluster().set_group(RaftGroupId(1), led);
+  world.group_table().set_leader(RaftGroupId(1), led);
   ASSERT_EQ(world.create_topic("after", -1, 4), ErrorCode::none);
   EXPECT_EQ(groups_of("after"), (std::vector<std::uint32_t>{0, 0, 1, 1}));
   add_partitions("before", 7);

@@ -97,9 +97,9 @@ inline constexpr std::uint32_t kGroups = 2;
 inline constexpr std::uint64_t kRingBytes = 4 * kMiB;
 
 struct World final : replica::RaftGroupOwner, Router {
-  // `voters` 1: this node leads; 3: it never does.
+  // `voters` 1: this node leads; 3: it never does. The node has replicas of the first `replicas` Raft groups.
   explicit World(std::uint32_t voters, BrokerOptions options = {}, std::uint64_t pool_bytes = 8 * kMiB,
-                 const obs::LogSource& log = {})
+                 const obs::LogSource& log = {}, std::uint32_t replicas = kGroups)
       : prng(7),
         fs(prng.fork(1)),
         disk(clock, fs, prng.fork(2)),
@@ -116,7 +116,7 @@ struct World final : replica::RaftGroupOwner, Router {
     for (std::uint32_t id = 1; id <= 3; ++id)
       options.nodes.push_back({.node = NodeId(id), .host = "host" + std::to_string(id), .port = 9092});
     broker = std::make_unique<Broker>(env, log, registry.scope(), options, *this);
-    for (std::uint32_t id = 0; id < kGroups; ++id) open_group(RaftGroupId(id), voters);
+    for (std::uint32_t id = 0; id < replicas; ++id) open_group(RaftGroupId(id), voters);
     start_controller(*broker);
     broker->context().set_catalog_current(true);  // also where nobody leads
     hear_of_older_node();
@@ -159,6 +159,7 @@ struct World final : replica::RaftGroupOwner, Router {
     ASSERT_TRUE(opened.has_value()) << opened.error().message;
     groups.push_back(std::move(*opened));
     broker->add_group(*groups.back());
+    set_cores(core_count);
   }
 
   // replica::RaftGroupOwner
@@ -179,7 +180,11 @@ struct World final : replica::RaftGroupOwner, Router {
   [[nodiscard]] WallMs time() const override { return clock.wall_ms() + clock_behind_ms; }
   [[nodiscard]] std::uint32_t cores() const override { return core_count; }
   [[nodiscard]] CoreId self() const override { return CoreId(0); }
-  [[nodiscard]] CoreId core_of(RaftGroupId id) const override { return CoreId(id.value() % core_count); }
+  // With two cores, Raft group 1 belongs to the second.
+  void set_cores(std::uint32_t count) {
+    core_count = count;
+    for (const auto& group : groups) group_table().set_core(group->id(), CoreId(group->id().value() % count));
+  }
 
   // To the next event, but never over what the groups wait for.
   void step() { clock.run_until(std::min(clock.next_at(), clock.now() + kMillisecond)); }
@@ -331,7 +336,7 @@ struct World final : replica::RaftGroupOwner, Router {
   std::vector<SideCall*> aside;    // runs in the next turn
   WallMs clock_behind_ms = 0;      // what the other nodes' clocks say of this one's
   wire::NullableString client_id;  // in each request
-  std::uint32_t core_count = 1;    // 2: group 1 is the second core's
+  std::uint32_t core_count = 1;
   struct Journey {
     Call* call;
     void (*arrive)(Call&, Broker&);

@@ -10,6 +10,7 @@
 
 #include "esc/broker/core_context.h"
 #include "esc/broker/request_manager.h"
+#include "esc/peer/rpc.h"
 #include "esc/replica/raft_group_observer.h"
 
 namespace esc::broker {
@@ -17,6 +18,7 @@ namespace esc::broker {
 class AuditTopic;
 class Canaries;
 class Clients;
+class CommittedCatalog;
 class Controller;
 class Coordinators;
 class Fetches;
@@ -29,10 +31,10 @@ class Authenticator;
 class MetadataReceiver;
 class ProduceQueue;
 class ProducerIds;
-class QuorumStatus;
 class Quotas;
 class RecordReader;
 class ReplicaWatch;
+class ServiceRouter;
 class Transactions;
 struct ProducePath;
 
@@ -77,7 +79,9 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] Clients& clients() { return *clients_; }
   [[nodiscard]] Authenticator& authenticator() { return *authenticator_; }
   [[nodiscard]] Quotas& quotas() { return *quotas_; }
-  // The controller is active only on the core of Raft group 0.
+  [[nodiscard]] peer::Rpc& rpc();
+  // Only the controller's core may use these two. The controller exists once Raft group 0 is open.
+  [[nodiscard]] const CommittedCatalog& committed_catalog() const { return *committed_catalog_; }
   [[nodiscard]] Controller& controller() { return *controller_; }
   [[nodiscard]] Coordinators& coordinators() { return *coordinators_; }
   [[nodiscard]] Transactions& transactions() { return *transactions_; }
@@ -96,11 +100,16 @@ class Broker final : public replica::RaftGroupObserver {
   // Publishes the leader of a Raft group to every core. `leader` is 0 if it is unknown. This node is
   // published as the leader only after it is ready to assign offsets.
   void announce_leader(RaftGroupId group, NodeId leader, Term term);
+  // Passes a service request or notification to its handler (services.h).
+  void serve(replica::RaftGroup& group, const peer::RpcCaller& caller, ByteView payload);
+  void serve_controller(const peer::RpcCaller& caller, ByteView payload);
 
   CoreContext context_;
+  std::unique_ptr<ServiceRouter> service_router_;
   std::unique_ptr<Quotas> quotas_;
   RequestManager request_manager_;
   std::unique_ptr<Authenticator> authenticator_;
+  std::unique_ptr<CommittedCatalog> committed_catalog_;
   std::unique_ptr<Controller> controller_;
   std::unique_ptr<Coordinators> coordinators_;
   std::unique_ptr<Transactions> transactions_;
@@ -112,7 +121,6 @@ class Broker final : public replica::RaftGroupObserver {
   std::unique_ptr<ProduceQueue> produce_queue_;
   std::unique_ptr<Fetches> fetches_;
   std::unique_ptr<ProducerIds> producer_ids_;
-  std::unique_ptr<QuorumStatus> quorum_status_;
   std::unique_ptr<RecordReader> record_reader_;
   std::unique_ptr<ReplicaWatch> replica_watch_;
   std::unique_ptr<GroupMetrics> group_metrics_;

@@ -9,21 +9,34 @@
 //   void Component::callback(SomeCall&)
 //   void callback(Component&, SomeCall&)
 //   void callback(SomeCall&)
+//
+// Only the router turns a Raft group id into a replica. A call that needs replicas has the method
+// `bool resolve(const Router&)`, which runs on the target core before the callback. If it returns false, the
+// router replies instead. It never forwards the call to another core, because that could reorder batches.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <type_traits>
+#include <vector>
 
 #include "esc/base/ids.h"
 #include "esc/base/intrusive_list.h"
 #include "esc/base/units.h"
+#include "esc/broker/raft_group_table.h"
+
+namespace esc::replica {
+class RaftGroup;
+}
 
 namespace esc::broker {
 
 class Broker;
 class Gather;
+
+// The core that applies the catalog and runs the local replica of Raft group 0.
+inline constexpr CoreId kControllerCore{0};
 
 // Returns a component of the broker. broker.cpp lists the components that callbacks may name.
 template <class Component>
@@ -89,7 +102,7 @@ class Router {
   template <auto run, auto done, class C>
   void call(CoreId target, C& sent) {
     sent.target = target;
-    sent.run = &deliver<run, C, Call>;
+    sent.run = &resolve_and_deliver<run, C>;
     sent.done = &deliver<done, C, Call>;
     send(sent);
   }
@@ -127,8 +140,23 @@ class Router {
   [[nodiscard]] virtual WallMs time() const = 0;
   [[nodiscard]] virtual std::uint32_t cores() const = 0;
   [[nodiscard]] virtual CoreId self() const = 0;
-  // Returns the core that runs the local replica. Raft group 0 runs on core 0.
-  [[nodiscard]] virtual CoreId core_of(RaftGroupId id) const = 0;
+
+  [[nodiscard]] RaftGroupTable& group_table() { return groups_; }
+  [[nodiscard]] const RaftGroupTable& group_table() const { return groups_; }
+  // Returns the target of a call for this Raft group. Without a local replica, that is this core, where the
+  // call fails.
+  [[nodiscard]] CoreId core_of(RaftGroupId id) const {
+    const std::optional<CoreId> core = groups_.core(id);
+    return core ? *core : self();
+  }
+  // Returns null unless the replica is open on this core.
+  [[nodiscard]] replica::RaftGroup* replica_of(RaftGroupId id) const {
+    return id.value() < replicas_.size() ? replicas_[id.value()] : nullptr;
+  }
+  void add_replica(RaftGroupId id, replica::RaftGroup& group) {
+    if (id.value() >= replicas_.size()) replicas_.resize(id.value() + 1);
+    replicas_[id.value()] = &group;
+  }
 
  private:
   virtual void send(Call& call) = 0;  // sets `origin`
@@ -138,6 +166,15 @@ class Router {
   static void deliver(Base& base, Broker& broker) {
     with_component<callback>(broker, static_cast<C&>(base));
   }
+  template <auto run, class C>
+  static void resolve_and_deliver(Call& base, Broker& target) {
+    C& sent = static_cast<C&>(base);
+    if constexpr (requires(const Router& router) { sent.resolve(router); }) {
+      Router& router = component_of<Router>(target);
+      if (!sent.resolve(router)) return router.reply(sent);
+    }
+    with_component<run>(target, sent);
+  }
   template <auto done, class C>
   static void finish_owned(Broker& origin, C& sent) {
     const std::unique_ptr<C> owned = reclaim(sent);
@@ -145,6 +182,20 @@ class Router {
   }
 
   IntrusiveList<RouterOwned> owned_;
+  RaftGroupTable groups_;
+  std::vector<replica::RaftGroup*> replicas_;  // indexed by Raft group id
+};
+
+// A call for the local replica of one Raft group. Send it to Router::core_of(group).
+struct RaftGroupCall : Call {
+  [[nodiscard]] bool resolve(const Router& router) {
+    replica = router.replica_of(group);
+    return replica != nullptr;
+  }
+
+  RaftGroupId group;
+  // Only the target core may use the replica. In `done`, null means that `run` has not run.
+  replica::RaftGroup* replica = nullptr;
 };
 
 }  // namespace esc::broker

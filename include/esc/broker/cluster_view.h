@@ -1,4 +1,4 @@
-// One core's view of the cluster. It holds the leader of each Raft group and a copy of the catalog, which is
+// One core's view of the cluster. It combines the RaftGroupTable with a copy of the catalog, which is
 // the metadata that Raft group 0 replicates (nodes, topics, settings, users, ACLs and quotas). Other cores
 // send updates as messages, so the data path reads the view without locks.
 //
@@ -15,6 +15,7 @@
 
 #include "esc/auth/authorizer.h"
 #include "esc/base/feature_level.h"
+#include "esc/broker/raft_group_table.h"
 #include "esc/broker/topic_settings.h"
 #include "esc/flight/timeline.h"
 #include "esc/replica/catalog.h"
@@ -35,15 +36,6 @@ struct ClusterChange {
   bool users = false;
 };
 
-struct RaftGroupView {
-  NodeId leader;  // 0 if unknown; names this node only after it is ready to assign offsets
-  Term term;
-  NodeId last_leader;  // the most recent known leader; 0 if there was none since startup
-  NodeId previous_leader;
-  Nanos elected_at = 0;  // when this node learned that `last_leader` was elected
-  Nanos lost_at = 0;     // when `leader` last changed from a node to unknown
-};
-
 // Topic and partition counts, excluding the canary topic (used for health checks).
 struct TopicCount {
   std::uint64_t version = 0;  // topics_version() at the time of counting
@@ -60,9 +52,9 @@ class ClusterView {
  public:
   // `nodes` is the initial node list, which the catalog's list replaces later. This node (`self`) keeps the
   // client address given in `nodes`, even if the catalog has a different one.
-  ClusterView(const TopicSettings& defaults, std::uint32_t groups, std::vector<replica::NodeRecord> nodes,
+  ClusterView(const TopicSettings& defaults, RaftGroupTable& groups, std::vector<replica::NodeRecord> nodes,
               NodeId self)
-      : defaults_(defaults), groups_(groups), in_sync_(groups) {
+      : defaults_(defaults), groups_(groups) {
     const auto own = std::ranges::find(nodes, self, &replica::NodeRecord::node);
     if (own != nodes.end()) own_ = *own;
     set_nodes(std::move(nodes));
@@ -199,23 +191,16 @@ class ClusterView {
     return node == nullptr || node->gone ? NodeId(0) : leader;
   }
 
-  // Returns all nodes, with the most preferred leader of this Raft group first. By default, the preferred
+  // Returns the nodes that have a replica, with the most preferred leader first. By default, the preferred
   // leaders are assigned to the Raft groups round-robin.
-  [[nodiscard]] const std::vector<NodeId>& leader_preference(RaftGroupId id) const {
-    return leader_preferences_[id.value()];
-  }
+  [[nodiscard]] const std::vector<NodeId>& replicas(RaftGroupId id) const { return groups_[id].replicas; }
   // Returns the preferred leader that an operator has set, or 0 if none is set.
   [[nodiscard]] NodeId chosen_leader(RaftGroupId id) const {
-    return find_leader_preference(id) == nullptr ? NodeId(0) : leader_preference(id).front();
+    return find_leader_preference(id) == nullptr ? NodeId(0) : replicas(id).front();
   }
 
-  [[nodiscard]] const RaftGroupView& group(RaftGroupId id) const { return groups_[id.value()]; }
-  void set_group(RaftGroupId id, const RaftGroupView& view) { groups_[id.value()] = view; }
-  // Returns the in-sync replicas that the Raft group's leader last reported, sorted by id. The list is empty
-  // if there is no leader or its report has not arrived yet.
-  [[nodiscard]] const std::vector<NodeId>& in_sync(RaftGroupId id) const { return in_sync_[id.value()]; }
-  void set_in_sync(RaftGroupId id, const std::vector<NodeId>& nodes) { in_sync_[id.value()] = nodes; }
-  [[nodiscard]] std::uint32_t group_count() const { return static_cast<std::uint32_t>(groups_.size()); }
+  [[nodiscard]] const RaftGroupView& group(RaftGroupId id) const { return groups_[id]; }
+  [[nodiscard]] std::uint32_t group_count() const { return groups_.size(); }
   void raise_group_count(std::uint32_t groups);
 
  private:
@@ -277,9 +262,7 @@ class ClusterView {
   Index groups_changed_at_;                               // last change that affects a user group
   std::map<std::string, Index, std::less<>> changed_at_;  // last change for each principal
   std::uint64_t quotas_version_ = 1;
-  std::vector<RaftGroupView> groups_;
-  std::vector<std::vector<NodeId>> in_sync_;             // indexed by Raft group id
-  std::vector<std::vector<NodeId>> leader_preferences_;  // indexed by Raft group id
+  RaftGroupTable& groups_;
   std::vector<NodeView> nodes_;
   replica::NodeRecord own_;
   std::uint64_t nodes_version_ = 0;

@@ -76,9 +76,7 @@ class CoreContext {
   }
   void set_authorization_known_until(Nanos until) { authorization_known_until_ = until; }
 
-  // Returns the Raft group, or null if it runs on another core.
-  [[nodiscard]] replica::RaftGroup* group(RaftGroupId id) { return groups_[id.value()]; }
-  [[nodiscard]] const replica::RaftGroup* group(RaftGroupId id) const { return groups_[id.value()]; }
+  [[nodiscard]] bool is_controller_core() const { return router_.self() == kControllerCore; }
   // Returns the Raft groups of this core, sorted by id.
   [[nodiscard]] const std::vector<replica::RaftGroup*>& local_groups() const { return local_groups_; }
   void add_group(replica::RaftGroup& group);
@@ -105,7 +103,6 @@ class CoreContext {
   BrokerOptions options_;
   replica::Settings reported_settings_;  // the dynamic settings already written to the server log
   ClusterView cluster_;
-  std::vector<replica::RaftGroup*> groups_;  // indexed by Raft group id
   std::vector<replica::RaftGroup*> local_groups_;
   const bool knows_clients_;  // True if a listener requires authentication or accepts client certificates.
   Nanos authorization_known_until_ = 0;

@@ -15,6 +15,7 @@
 #include "esc/flight/timeline.h"
 #include "esc/io/clock.h"
 #include "esc/io/net.h"
+#include "esc/peer/rpc.h"
 #include "esc/wire/message.h"
 
 namespace esc::broker {
@@ -57,11 +58,10 @@ struct Request : ListNode<Request> {
   bool respond = true;         // false if no response is sent, as for acks=0
   bool close_after = false;    // close the connection after this request
   bool reset_after = false;    // close with a TCP reset, so the client stops waiting for a response
-  // A callback that sends the response to the node `for_node`. It is set only if that node forwarded the
-  // request (see catalog_waiters.h).
+  // A callback that sends the response to `forwarder`. It is set only if another node forwarded the request
+  // (see catalog_waiters.h).
   Handler pass_back = nullptr;
-  NodeId for_node;
-  std::uint64_t for_tag = 0;
+  peer::RpcCaller forwarder;
 
   // Returns the client's identity. It is anonymous and has no address if the connection has closed or another
   // node forwarded the request.

@@ -1,6 +1,5 @@
-// The types of service messages. Brokers on different nodes exchange these over the peer links of a Raft
-// group, outside the Raft log. The values are part of the peer protocol (docs/formats/peer.md) and must not
-// change.
+// The kinds of service messages, which brokers exchange through peer::Rpc, outside the Raft log. The values
+// are part of the peer protocol (docs/formats/peer.md) and must not change.
 #pragma once
 
 #include <cstdint>
@@ -33,5 +32,20 @@ inline constexpr std::uint16_t kServiceOffsetRead = 83;
 inline constexpr std::uint16_t kServiceOffsetReadIndex = 84;
 inline constexpr std::uint16_t kServiceCoresRequest = 85;
 inline constexpr std::uint16_t kServiceCores = 86;
+
+// Returns true if the message belongs to a pending call of peer::Rpc, and false if it needs a handler.
+[[nodiscard]] constexpr bool is_response(std::uint16_t kind) {
+  switch (kind) {
+    case kServiceProducerId:
+    case kServiceAdminDone:
+    case kServiceQuorum:
+    case kServiceForwardedResponse:
+    case kServiceLeaseGiven:
+    case kServiceAuditStored:
+    case kServiceOffsetReadIndex:
+    case kServiceCores: return true;
+    default: return false;
+  }
+}
 
 }  // namespace esc::broker

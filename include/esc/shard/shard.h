@@ -99,7 +99,6 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   [[nodiscard]] WallMs time() const override { return control_.time(loop_.wall_ms(), loop_.now()); }
   [[nodiscard]] std::uint32_t cores() const override { return mesh_.cores(); }
   [[nodiscard]] CoreId self() const override { return options_.core; }
-  [[nodiscard]] CoreId core_of(RaftGroupId id) const override { return placement_.core_of(id); }
 
   // replica::RaftGroupOwner
   void on_failed(RaftGroupId group, const std::string& what) override;
@@ -110,6 +109,8 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   // io::AcceptHandler. Core 0 distributes connections to the cores round-robin.
   void on_accepted(io::AcceptedSocket socket) override;
 
+  // Copies the cores of `placement_` to the router.
+  void route_groups();
   void pin();
   [[nodiscard]] io::Env env_of_clients();
   // Runs one step of a TLS handshake on `thread`.

@@ -13,6 +13,7 @@
 #include "admin_requests.h"
 #include "esc/broker/core_context.h"
 #include "esc/broker/request.h"
+#include "esc/peer/rpc.h"
 #include "esc/replica/commit_waiter.h"
 
 namespace esc::broker {
@@ -56,10 +57,9 @@ struct AdminCall : Call, RouterOwned, ListNode<AdminCall> {
   // The time (io::Clock::since_boot()) at which the call revoked a permission, or 0 if it revoked none. The
   // response waits until the revocation is in effect on all nodes.
   Nanos revoked_at = 0;
-  // AdminRelay uses the following fields on the forwarding node. `tag` matches the leader's response to the
-  // call.
-  std::uint64_t tag = 0;
-  NodeId asked;  // the node whose response is awaited; 0 if none
+  // AdminRelay uses the following fields on the forwarding node.
+  peer::Rpc::Tag tag = 0;  // valid while `asked` is set
+  NodeId asked;            // the node whose response is awaited; 0 if none
   // If the node `asked` loses leadership, the relay waits for its response until this time.
   Nanos last_word_until = 0;
   std::size_t requested_changes = 0;  // the number of admin requests that were sent to `asked`
@@ -68,10 +68,8 @@ struct AdminCall : Call, RouterOwned, ListNode<AdminCall> {
   // The time that remained until `find_until` when the call was sent. The response restarts the timeout with
   // this remainder, so that the leader's processing time does not count.
   Nanos find_for = 0;
-  Nanos deadline = 0;  // the deadline for the response
-  // The node that forwarded the call to this leader, or 0 for a local call. In a forwarded call, `tag` holds
-  // the value that the forwarding node chose.
-  NodeId for_node;
+  Nanos deadline = 0;                        // the deadline for the response
+  std::optional<peer::RpcCaller> forwarder;  // set if another node has forwarded the call to this leader
 };
 
 // Returns true if the authorization decision for the call is still valid. Permissions can change while a call

@@ -51,11 +51,10 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known, bool sized) {
   const std::uint32_t replied = reply_to_revocations(known);
   if (replied > 0 || calls_.empty() || calls_.front().asking) return replied;
   AdminCall& call = calls_.front();
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   if (!call.was_applied) {
     if (call.cursor == 0 && !still_allowed(context_, call)) reject_outdated(call);
-    if (group.leading() && (call.term == Term(0) || call.term == group.term())) {
-      call.term = group.term();
+    if (group_.leading() && (call.term == Term(0) || call.term == group_.term())) {
+      call.term = group_.term();
       if (!sized && std::ranges::any_of(call.admin_requests, depends_on_group_count)) return 0;
       if (upgrade_.initial_level_pending() || !propose(call)) return 0;
     } else {
@@ -136,8 +135,7 @@ bool AdminQueue::propose(AdminCall& call) {
     if (!admin_request.settled) command = validate_request(context_, master_, admin_request, false);
     if (command) {
       const auto index =
-          context_.group(RaftGroupId(0))
-              ->append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(*command));
+          group_.append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(*command));
       if (!index && index.error() == Errc::busy) return false;  // retry in the next iteration
       if (index) {
         call.last_index = *index;
@@ -177,7 +175,7 @@ bool AdminQueue::stands(AdminCall& call) {
     asked.asking = false;
     if (code == Errc::ok) asked.committed = asked.admin_requests.size();
   };
-  context_.group(RaftGroupId(0))->confirm_leadership(call.led);
+  group_.confirm_leadership(call.led);
   return !call.asking && call.committed == call.admin_requests.size();
 }
 
@@ -187,13 +185,12 @@ bool AdminQueue::stands(AdminCall& call) {
 bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
   if (call.expected > call.committed) {
     CatalogRequest& last = call.admin_requests[call.expected - 1];
-    const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
     if (call.lost_leadership_at == 0) call.lost_leadership_at = now;
     const bool patient = now - call.lost_leadership_at < AdminRelay::kLeaderTimeout &&
-                         !context_.shutting_down() && !(call.automatic && group.leader() == NodeId(0));
-    if (!group.caught_up() && patient) return false;
+                         !context_.shutting_down() && !(call.automatic && group_.leader() == NodeId(0));
+    if (!group_.caught_up() && patient) return false;
     const bool forgets = context_.options().injected_bug == InjectedBug::last_change_forgotten;
-    if (!group.caught_up()) {
+    if (!group_.caught_up()) {
       last.reject(
           wire::ErrorCode::request_timed_out,
           "this node lost leadership before the change was confirmed; check whether the change was applied");
@@ -212,8 +209,8 @@ bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
 // Passes a local call to the relay, which forwards it to the leader of Raft group 0. Returns false for a call
 // that was already forwarded, and for automatic topic creation while there is no leader.
 bool AdminQueue::hand_over(AdminCall& call) {
-  if (call.for_node != NodeId(0)) return false;
-  if (call.automatic && context_.group(RaftGroupId(0))->leader() == NodeId(0)) return false;
+  if (call.forwarder) return false;
+  if (call.automatic && group_.leader() == NodeId(0)) return false;
   for (std::size_t i = 0; i < call.committed; ++i) call.admin_requests[i].settled = true;
   note_revocations(call, call.committed);
   call.last_index = master_.applied();
@@ -238,11 +235,10 @@ void AdminQueue::reject_rest(AdminCall& call) {
 bool AdminQueue::known_everywhere(AdminCall& call, Nanos now) {
   if (call.last_index == Index(0)) return true;
   if (call.known_since == 0) call.known_since = now;
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   return std::ranges::all_of(context_.cluster().nodes(), [&](const NodeView& node) {
     const NodeId id = node.record.node;
-    return id == context_.options().node || !group.linked(id) ||
-           group.level_max(id) < kLevelOfCatalogProgress ||
+    return id == context_.options().node || !group_.linked(id) ||
+           group_.level_max(id) < kLevelOfCatalogProgress ||
            catalog_progress_.has(id, call.last_index, call.known_since, now);
   });
 }

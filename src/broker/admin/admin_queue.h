@@ -27,11 +27,16 @@ inline constexpr FeatureLevel kLevelOfCatalogProgress{2};
 
 class AdminQueue {
  public:
-  // `master` is the committed catalog. `relay` forwards calls to the leader. `leases` tracks the
-  // authorization leases of the other nodes.
-  AdminQueue(CoreContext& context, const replica::Catalog& master, const Upgrade& upgrade, AdminRelay& relay,
-             const GivenLeases& leases)
-      : context_(context), master_(master), upgrade_(upgrade), relay_(relay), leases_(leases) {}
+  // `group` is Raft group 0, and `master` is its committed catalog. `relay` forwards calls to the leader.
+  // `leases` tracks the authorization leases of the other nodes.
+  AdminQueue(CoreContext& context, replica::RaftGroup& group, const replica::Catalog& master,
+             const Upgrade& upgrade, AdminRelay& relay, const GivenLeases& leases)
+      : context_(context),
+        group_(group),
+        master_(master),
+        upgrade_(upgrade),
+        relay_(relay),
+        leases_(leases) {}
   AdminQueue(const AdminQueue&) = delete;
   AdminQueue& operator=(const AdminQueue&) = delete;
 
@@ -69,6 +74,7 @@ class AdminQueue {
   std::uint32_t reply_to_revocations(Index known);
 
   CoreContext& context_;
+  replica::RaftGroup& group_;
   const replica::Catalog& master_;
   const Upgrade& upgrade_;
   AdminRelay& relay_;

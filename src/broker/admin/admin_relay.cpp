@@ -11,7 +11,7 @@ namespace esc::broker {
 namespace {
 
 constexpr std::size_t kPayloadBytesMax = 1024 * 1024;  // slightly below a peer link's message limit
-constexpr Nanos kTryAgainAfter = kMillisecond;         // a link queues one service message at a time
+constexpr Nanos kTryAgainAfter = kMillisecond;         // if the link is down or full
 
 bool open(const CatalogRequest& admin_request) {
   return !admin_request.settled;
@@ -84,20 +84,7 @@ void AdminRelay::take(AdminCall& call, Nanos now) {
 
 std::uint32_t AdminRelay::do_work(const View& view) {
   last_now_ = view.now;
-  std::uint32_t work = poll_waiting_calls(waiting_, [&](AdminCall& call) { return advance(call, view); });
-  for (std::size_t count = responses_.size(); count > 0; --count) {
-    Response answer = std::move(responses_.front());
-    responses_.pop_front();
-    // Drop the response if the link is down. The other node retries or reports an unknown outcome.
-    if (!hooks_.linked(answer.to)) continue;
-    const peer::Service service{.kind = kServiceAdminDone, .tag = answer.tag};
-    if (hooks_.send(answer.to, service, answer.payload)) {
-      ++work;
-    } else {
-      responses_.push_back(std::move(answer));
-    }
-  }
-  return work;
+  return poll_waiting_calls(waiting_, [&](AdminCall& call) { return advance(call, view); });
 }
 
 bool AdminRelay::advance(AdminCall& call, const View& view) {
@@ -109,6 +96,7 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
   if (std::ranges::none_of(call.admin_requests, open)) {
     const bool patient = view.now < call.deadline && !view.shutting_down;
     if (call.last_index > view.known && patient) return false;
+    if (call.asked != NodeId(0)) rpc_.cancel(call.tag);
     hooks_.reply(call);
     return true;
   }
@@ -151,8 +139,14 @@ bool AdminRelay::should_stop_waiting(AdminCall& call, const View& view) {
 void AdminRelay::ask(AdminCall& call, const View& view) {
   const std::vector<std::byte> payload = encode_admin_requests(call);
   if (call.requested_changes == 0) return;
-  call.tag = ++last_tag_;
-  if (hooks_.send(view.leader, {.kind = kServiceAdmin, .tag = call.tag}, payload)) {
+  // advance() handles a missing response, because the reaction depends on the requests.
+  const auto tag = rpc_.call_once({RaftGroupId(0), view.leader},
+                                  {.kind = kServiceAdmin, .timeout = response_timeout(call)}, payload,
+                                  [this, &call](std::optional<peer::RpcResponse> response) {
+                                    if (response) on_outcomes(call, response->payload);
+                                  });
+  if (tag) {
+    call.tag = *tag;
     call.asked = view.leader;
     call.find_for = call.find_until - view.now;
     call.last_word_until = 0;
@@ -163,6 +157,7 @@ void AdminRelay::ask(AdminCall& call, const View& view) {
 }
 
 void AdminRelay::lost(AdminCall& call, Nanos now) {
+  rpc_.cancel(call.tag);
   call.asked = NodeId(0);
   call.ask_at = now;
   call.find_until = now + kLeaderTimeout;
@@ -177,13 +172,7 @@ void AdminRelay::lost(AdminCall& call, Nanos now) {
   }
 }
 
-void AdminRelay::on_outcomes(std::uint64_t tag, ByteView payload) {
-  AdminCall* found = nullptr;
-  waiting_.for_each([&](AdminCall& call) {
-    if (call.asked != NodeId(0) && call.tag == tag) found = &call;
-  });
-  if (found == nullptr) return;  // the call timed out or was sent to another node
-  AdminCall& call = *found;
+void AdminRelay::on_outcomes(AdminCall& call, ByteView payload) {
   ByteReader reader(payload);
   const Index index(reader.number<std::uint64_t>());
   std::vector<AdminOutcome> outcomes;
@@ -211,7 +200,7 @@ void AdminRelay::on_outcomes(std::uint64_t tag, ByteView payload) {
 
 // --- at the leader --------------------------------------------------------------------------------------
 
-std::unique_ptr<AdminCall> AdminRelay::accept(NodeId from, std::uint64_t tag, ByteView payload) {
+std::unique_ptr<AdminCall> AdminRelay::accept(const peer::RpcCaller& caller, ByteView payload) {
   if (for_others_ == kForOthersMax) return nullptr;
   auto call = std::make_unique<AdminCall>();
   ByteReader reader(payload);
@@ -222,8 +211,7 @@ std::unique_ptr<AdminCall> AdminRelay::accept(NodeId from, std::uint64_t tag, By
     call->admin_requests.push_back(*std::move(admin_request));
   }
   if (call->admin_requests.empty()) return nullptr;
-  call->for_node = from;
-  call->tag = tag;
+  call->forwarder = caller;
   ++for_others_;
   return call;
 }
@@ -231,12 +219,12 @@ std::unique_ptr<AdminCall> AdminRelay::accept(NodeId from, std::uint64_t tag, By
 void AdminRelay::respond(const AdminCall& call) {
   ESC_ASSERT(for_others_ > 0);
   --for_others_;
-  Response& answer = responses_.emplace_back();
-  answer.to = call.for_node;
-  answer.tag = call.tag;
-  ByteWriter writer(answer.payload);
+  std::vector<std::byte> response;
+  ByteWriter writer(response);
   writer.number(call.last_index.value());
   for (const CatalogRequest& admin_request : call.admin_requests) encode(admin_request.outcome, writer);
+  // If the response is lost, the other node retries or reports an unknown outcome.
+  rpc_.respond(*call.forwarder, response);
 }
 
 }  // namespace esc::broker

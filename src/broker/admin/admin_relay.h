@@ -8,17 +8,17 @@
 // the link or the leader fails before the response arrives, the relay resends idempotent requests, such as
 // configuration changes. The others fail with REQUEST_TIMED_OUT (7), because their outcome is unknown.
 //
-// Threading: the core of Raft group 0. The class does no I/O itself, but uses Hooks and View. Memory: local
-// calls belong to their requests. The leader accepts at most kForOthersMax forwarded calls at a time.
+// Threading: the core of Raft group 0. The class does no I/O itself, but uses peer::Rpc, Hooks and View.
+// Memory: local calls belong to their requests. The leader accepts at most kForOthersMax forwarded calls at a
+// time.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <vector>
 
 #include "admin_call.h"
 #include "esc/base/intrusive_list.h"
-#include "esc/peer/codec.h"
+#include "esc/peer/rpc.h"
 
 namespace esc::broker {
 
@@ -34,8 +34,6 @@ class AdminRelay {
 
   // Callbacks into the rest of the broker.
   struct Hooks {
-    // Sends a message. Returns false if the link is busy or down.
-    std::function<bool(NodeId to, peer::Service service, ByteView payload)> send;
     std::function<bool(NodeId)> linked;
     // Returns true if NOT_CONTROLLER (41) from that node guarantees that a request will never be applied.
     // Release 0.1.0 does not guarantee this.
@@ -54,45 +52,36 @@ class AdminRelay {
     Index known;  // the index of Raft group 0 that all local cores have applied
   };
 
-  // Each forwarded message carries a number, its tag, which the response repeats. The first tag is
-  // `tags_from` + 1. Choose `tags_from` so that no tag from before a restart is reused.
-  AdminRelay(Hooks hooks, std::uint64_t tags_from) : hooks_(std::move(hooks)), last_tag_(tags_from) {}
+  AdminRelay(peer::Rpc& rpc, Hooks hooks) : rpc_(rpc), hooks_(std::move(hooks)) {}
 
   // Queues a local call for forwarding. Admin requests that already have a final outcome or an error code are
   // not forwarded.
   void take(AdminCall& call, Nanos now);
   std::uint32_t do_work(const View& view);
-  // Handles a kServiceAdminDone message.
-  void on_outcomes(std::uint64_t tag, ByteView payload);
 
   // --- at the leader ---
   //
   // Decodes a kServiceAdmin message. The caller applies the call and then passes it to respond(). Returns
   // null if the message is malformed or too many calls are pending.
-  [[nodiscard]] std::unique_ptr<AdminCall> accept(NodeId from, std::uint64_t tag, ByteView payload);
+  [[nodiscard]] std::unique_ptr<AdminCall> accept(const peer::RpcCaller& caller, ByteView payload);
   void respond(const AdminCall& call);
 
  private:
-  struct Response {
-    NodeId to;
-    std::uint64_t tag = 0;
-    std::vector<std::byte> payload;
-  };
   // Returns true if the relay has finished with the call.
   [[nodiscard]] bool advance(AdminCall& call, const View& view);
   // Returns true if the relay should stop waiting for a response, because the node that received the call is
   // disconnected or has lost leadership.
   [[nodiscard]] bool should_stop_waiting(AdminCall& call, const View& view);
   void ask(AdminCall& call, const View& view);
+  void on_outcomes(AdminCall& call, ByteView payload);
   // Handles the loss of the link or the leader before the response has arrived.
   void lost(AdminCall& call, Nanos now);
 
+  peer::Rpc& rpc_;
   Hooks hooks_;
   IntrusiveList<AdminCall> waiting_;
-  std::uint64_t last_tag_;
   Nanos last_now_ = 0;
-  std::size_t for_others_ = 0;      // the number of accepted calls that await respond()
-  std::deque<Response> responses_;  // responses that wait for room on the link
+  std::size_t for_others_ = 0;  // the number of accepted calls that await respond()
 };
 
 }  // namespace esc::broker

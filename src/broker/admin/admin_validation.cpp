@@ -324,7 +324,7 @@ Validated Validator::operator()(const ChooseLeader& admin_request) const {
   replica::LeaderPreference wanted{
       .group = topic->partitions[static_cast<std::size_t>(admin_request.partition)].group,
       .nodes = admin_request.nodes};
-  if (wanted.nodes == context.cluster().leader_preference(wanted.group)) return {};
+  if (wanted.nodes == context.cluster().replicas(wanted.group)) return {};
   if (context.cluster().level() < FeatureLevel(2)) {
     return rejected(wire::ErrorCode::policy_violation,
                     "setting a preferred leader needs feature level 2: upgrade all nodes, then run esctl "

@@ -15,7 +15,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <vector>
 
 #include "esc/base/ids.h"
@@ -34,38 +33,23 @@ class AuthorizationLease {
   static constexpr Nanos kAskEvery = kSecond;
   // The interval between lease requests while this node has no valid lease.
   static constexpr Nanos kAskAgainAfter = 200 * kMillisecond;
-  static constexpr std::size_t kPendingLeaseRequestsMax = 16;  // the limit of pending lease requests
-
-  // Each request carries a number, its tag, which the response repeats. The first tag is `tags_from` + 1.
-  // Choose `tags_from` so that no tag from before a restart is reused, because an old response may still
-  // arrive.
-  explicit AuthorizationLease(std::uint64_t tags_from) : last_tag_(tags_from) {}
 
   [[nodiscard]] bool is_due(Nanos now) const { return now >= ask_at_; }
-  // Returns the tag for the next request.
-  [[nodiscard]] std::uint64_t next_tag() const { return last_tag_ + 1; }
-  // Registers a request that was sent. `now` must not be later than the actual send time, because the lease
-  // is measured from `now`.
-  void asked(Nanos now) {
-    if (lease_requests_.size() == kPendingLeaseRequestsMax) lease_requests_.erase(lease_requests_.begin());
-    lease_requests_.push_back({.tag = ++last_tag_, .asked_at = now, .newest = {}});
-    ask_at_ = now + (now < until_ ? kAskEvery : kAskAgainAfter);
-  }
-  // Records a response. `newest` is the leader's catalog index when its leadership was confirmed.
-  // `counts_from` is used only by an injected bug.
-  void answered(std::uint64_t tag, Index newest, std::optional<Nanos> counts_from = {}) {
-    const auto lease_request = std::ranges::find(lease_requests_, tag, &LeaseRequest::tag);
-    if (lease_request == lease_requests_.end()) return;
-    lease_request->newest = newest;
-    lease_request->asked_at = counts_from.value_or(lease_request->asked_at);
+  // Schedules the next request, after one was sent.
+  void asked(Nanos now) { ask_at_ = now + (now < until_ ? kAskEvery : kAskAgainAfter); }
+  // Records a response. `asked_at` must not be later than the time at which its request was sent. `newest` is
+  // the leader's catalog index when its leadership was confirmed.
+  void granted(Nanos asked_at, Index newest) {
+    std::erase_if(grants_, [&](const Grant& grant) { return grant.asked_at + kLasts <= asked_at; });
+    grants_.push_back({.asked_at = asked_at, .newest = newest});
   }
   // Extends the lease and returns true if its expiry time has changed. A response counts only after this node
   // has applied the catalog index in that response. `known` is the index that this node has applied.
   [[nodiscard]] bool extend(Index known) {
     const Nanos before = until_;
-    std::erase_if(lease_requests_, [&](const LeaseRequest& lease_request) {
-      if (!lease_request.newest || *lease_request.newest > known) return false;
-      until_ = std::max(until_, lease_request.asked_at + kLasts);
+    std::erase_if(grants_, [&](const Grant& grant) {
+      if (grant.newest > known) return false;
+      until_ = std::max(until_, grant.asked_at + kLasts);
       return true;
     });
     return until_ != before;
@@ -73,15 +57,13 @@ class AuthorizationLease {
   [[nodiscard]] Nanos until() const { return until_; }
 
  private:
-  struct LeaseRequest {
-    std::uint64_t tag = 0;
+  struct Grant {
     Nanos asked_at = 0;
-    std::optional<Index> newest;
+    Index newest;
   };
-  std::uint64_t last_tag_;
   Nanos ask_at_ = 0;
   Nanos until_ = 0;
-  std::vector<LeaseRequest> lease_requests_;
+  std::vector<Grant> grants_;  // the responses whose index this node has not applied yet
 };
 
 // Tracks the leases of the other nodes, on the leader of Raft group 0.

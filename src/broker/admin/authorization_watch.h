@@ -14,45 +14,43 @@
 
 #include "authorization_lease.h"
 #include "esc/broker/core_context.h"
+#include "esc/peer/rpc.h"
 #include "esc/replica/commit_waiter.h"
 
 namespace esc::broker {
 
 class AuthorizationWatch {
  public:
-  // `master` is the committed catalog.
-  AuthorizationWatch(CoreContext& context, const replica::Catalog& master);
+  // `group` is Raft group 0, and `master` is its committed catalog.
+  AuthorizationWatch(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group,
+                     const replica::Catalog& master)
+      : context_(context), rpc_(rpc), group_(group), master_(master) {}
 
-  void on_service(NodeId from, peer::Service service, ByteView payload);
+  // Handles kServiceLease.
+  void on_request(const peer::RpcCaller& caller);
   // Renews and grants leases. The caller must first send all changes in `master` to every core. Otherwise a
   // core could receive the extended lease while it still has the old users and ACLs.
-  std::uint32_t do_work();
+  void do_work();
   [[nodiscard]] const GivenLeases& given() const { return given_; }
 
  private:
-  struct LeaseRequest {
-    NodeId from;
-    std::uint64_t tag = 0;
-    Index newest;  // the catalog index for the response
-  };
-  void ask(replica::RaftGroup& group);
-  void confirm(replica::RaftGroup& group);
+  void ask();
+  void on_response(Nanos asked_at, ByteView payload);
+  void confirm();
   void confirmed(bool leads);
-  [[nodiscard]] std::uint32_t send_responses(replica::RaftGroup& group);
 
   CoreContext& context_;
+  peer::Rpc& rpc_;
+  replica::RaftGroup& group_;
   const replica::Catalog& master_;
   AuthorizationLease lease_;
   GivenLeases given_;
   Term term_;  // the last term in which this node led Raft group 0
   replica::CommitWaiter led_;
   bool confirming_ = false;
-  std::vector<LeaseRequest> confirming_for_;
+  std::vector<peer::RpcCaller> confirming_for_;
   // The lease requests that wait for the next confirmation of this node's leadership.
-  std::vector<LeaseRequest> arrived_;
-  // The responses that are not sent yet. They may have to wait, because a link to another node queues only
-  // one such message at a time.
-  std::vector<LeaseRequest> responses_;
+  std::vector<peer::RpcCaller> arrived_;
 };
 
 }  // namespace esc::broker

@@ -90,15 +90,15 @@ void Canaries::look_after(Nanos now) {
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     if (waiting_.find_if([group](CanaryCall& each) { return awaited(each, group->id()) != nullptr; }) !=
         nullptr)
-      look_after(group->id(), now);
+      look_after(*group, now);
   }
 }
 
-void Canaries::look_after(RaftGroupId group, Nanos now) {
+void Canaries::look_after(const replica::RaftGroup& replica, Nanos now) {
+  const RaftGroupId group = replica.id();
   const Canary* const last = canaries_[group.value()].get();
   if (last != nullptr && !last->landed) return;
-  if (!context_.group(group)->leading())
-    return settle(group, {.code = wire::ErrorCode::not_leader_or_follower});
+  if (!replica.leading()) return settle(group, {.code = wire::ErrorCode::not_leader_or_follower});
   const TopicView* const topic = context_.cluster().find(wire::kCanaryTopic);
   const replica::PartitionAssignment* const partition = canary_partition(topic, group);
   if (partition == nullptr) return make_partitions(now);

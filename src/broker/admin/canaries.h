@@ -59,7 +59,7 @@ class Canaries {
   struct Canary;
 
   void look_after(Nanos now);  // sends the canaries that calls are waiting for
-  void look_after(RaftGroupId group, Nanos now);
+  void look_after(const replica::RaftGroup& replica, Nanos now);
   void send(RaftGroupId group, const TopicView& topic, PartitionId partition, Nanos now);
   // Handles the result of a canary's write.
   void landed(Canary& canary);

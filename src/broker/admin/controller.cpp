@@ -19,15 +19,20 @@ void finish_admin_call(Broker& origin, AdminCall& call) {
 
 }  // namespace
 
-Controller::Controller(CoreContext& context)
+Controller::Controller(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group,
+                       CommittedCatalog& catalog)
     : context_(context),
-      watch_(context_.options().node),
-      upgrade_(context_, master_),
-      node_admin_(context_, upgrade_),
-      authorization_(context_, master_),
-      sizing_(context_, master_),
-      relay_(relay_hooks(), static_cast<std::uint64_t>(context_.env().clock.wall_ms()) << 16),
-      queue_(context_, master_, upgrade_, relay_, authorization_.given()) {}
+      rpc_(rpc),
+      group_(group),
+      committed_(catalog),
+      master_(catalog.state()),
+      watch_(context.options().node),
+      upgrade_(context, rpc, group, master_),
+      node_admin_(context, rpc, group, upgrade_),
+      authorization_(context, rpc, group, master_),
+      sizing_(context, rpc, group, master_),
+      relay_(rpc, relay_hooks()),
+      queue_(context, group, master_, upgrade_, relay_, authorization_.given()) {}
 
 Controller::~Controller() = default;
 
@@ -50,28 +55,7 @@ void reject_outdated(AdminCall& call) {
 
 void submit_admin_call(CoreContext& context, std::unique_ptr<AdminCall> call) {
   Router& router = context.router();
-  router.call<&AdminQueue::enqueue, &finish_admin_call>(router.core_of(RaftGroupId(0)), std::move(call));
-}
-
-bool Controller::on_metadata(Index index, ByteView command) {
-  if (master_.apply(index, command).unknown) return false;
-  // Defer the broadcast to do_work(), because this runs inside the Raft group's commit.
-  if (live_) changes_.push_back({index, std::vector<std::byte>(command.begin(), command.end()), false});
-  return true;
-}
-
-void Controller::save(StateRecords& out, bool everything) {
-  if (std::exchange(saved_, master_.applied()) == master_.applied() && !everything) return;
-  out.put(StateTable::catalog, {}, [this](std::vector<std::byte>& bytes) { master_.save(bytes); });
-}
-
-Status Controller::load(ByteView state) {
-  Status status = master_.load(state);
-  // After startup, the state comes from a snapshot of the leader.
-  if (status && live_) {
-    changes_.push_back({master_.applied(), std::vector<std::byte>(state.begin(), state.end()), true});
-  }
-  return status;
+  router.call<&AdminQueue::enqueue, &finish_admin_call>(kControllerCore, std::move(call));
 }
 
 void Controller::start() {
@@ -79,10 +63,8 @@ void Controller::start() {
   live_ = true;
   started_at_ = context_.env().clock.now();
   compare_nodes();
-  upgrade_.on_level(context_.group(RaftGroupId(0))->level());
-  MetadataChange all{master_.applied(), {}, true};
-  master_.save(all.bytes);
-  broadcast(std::move(all));
+  upgrade_.on_level(group_.level());
+  broadcast(committed_.subscribe());
 }
 
 void Controller::broadcast(MetadataChange change) {
@@ -94,17 +76,17 @@ void Controller::broadcast(MetadataChange change) {
 }
 
 std::uint32_t Controller::do_work(Nanos now) {
-  if (context_.group(RaftGroupId(0)) == nullptr) return 0;
   watch_age(now);
   watch_nodes(now);
   std::uint32_t work = upgrade_.do_work(now);
-  while (!changes_.empty()) {
-    MetadataChange change = std::move(changes_.front());
-    changes_.pop_front();
-    broadcast(std::move(change));
+  while (std::optional<MetadataChange> change = committed_.take_change()) {
+    broadcast(*std::move(change));
     ++work;
   }
-  if (live_) work += authorization_.do_work() + node_admin_.do_work(now, master_, finished_);
+  if (live_) {
+    authorization_.do_work();
+    work += node_admin_.do_work(now, master_, finished_);
+  }
   notify_leader();
   if (live_) work += queue_.do_work(now, finished_, sizing_.advance(now));
   return work + relay_work(now);
@@ -112,15 +94,8 @@ std::uint32_t Controller::do_work(Nanos now) {
 
 AdminRelay::Hooks Controller::relay_hooks() {
   return {
-      .send =
-          [this](NodeId to, peer::Service service, ByteView payload) {
-            return context_.group(RaftGroupId(0))->send_service(to, service, payload);
-          },
-      .linked = [this](NodeId node) { return context_.group(RaftGroupId(0))->linked(node); },
-      .sure =
-          [this](NodeId node) {
-            return context_.group(RaftGroupId(0))->level_max(node) >= kLevelOfCatalogProgress;
-          },
+      .linked = [this](NodeId node) { return group_.linked(node); },
+      .sure = [this](NodeId node) { return group_.level_max(node) >= kLevelOfCatalogProgress; },
       .apply_change = [this](AdminCall& call) { queue_.enqueue(call); },
       .reply = [this](AdminCall& call) { queue_.reply(call); },
       .allowed = [this](const AdminCall& call) { return still_allowed(context_, call); },
@@ -129,11 +104,10 @@ AdminRelay::Hooks Controller::relay_hooks() {
 
 std::uint32_t Controller::relay_work(Nanos now) {
   if (!live_) return 0;
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-  const NodeId leader = group.leader();
+  const NodeId leader = group_.leader();
   return relay_.do_work({.now = now,
                          .leader = leader == context_.options().node ? NodeId(0) : leader,
-                         .leading = group.leading(),
+                         .leading = group_.leading(),
                          .shutting_down = context_.shutting_down(),
                          .known = finished_});
 }
@@ -142,21 +116,19 @@ std::uint32_t Controller::relay_work(Nanos now) {
 void Controller::watch_nodes(Nanos now) {
   if (!live_ || now < next_watch_) return;
   next_watch_ = now + kWatchInterval;
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   watched_.clear();
   for (const NodeView& node : context_.cluster().nodes()) watched_.push_back(node.record.node);
-  if (!watch_.look(now, watched_, [&](NodeId node) { return group.linked(node); })) return;
+  if (!watch_.look(now, watched_, [&](NodeId node) { return group_.linked(node); })) return;
   notify_every_core(context_.router(),
                     [gone = watch_.gone()](CoreContext& target) { target.cluster().set_gone(gone); });
 }
 
 void Controller::watch_age(Nanos now) {
   if (!ready_) return;
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   if (!age_.look({.now = now,
-                  .leader_known = group.leader() != NodeId(0),
+                  .leader_known = group_.leader() != NodeId(0),
                   // Wait for the initial feature level of a new cluster.
-                  .caught_up = group.caught_up() && !upgrade_.initial_level_pending(),
+                  .caught_up = group_.caught_up() && !upgrade_.initial_level_pending(),
                   .committed_change = master_.applied(),
                   .known = finished_}))
     return;
@@ -166,18 +138,18 @@ void Controller::watch_age(Nanos now) {
 }
 
 void Controller::notify_leader() {
-  replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-  const NodeId leader = group.leader();
+  const NodeId leader = group_.leader();
   if (leader == NodeId(0) || leader == context_.options().node ||
       (leader == reported_ && reported_until_ == finished_))
     return;
-  if (!group.send_service(leader, {.kind = kServiceCatalogKnown, .tag = finished_.value()}, {})) return;
+  if (!rpc_.notify({group_.id(), leader}, {.kind = kServiceCatalogKnown, .tag = finished_.value()}, {}))
+    return;
   reported_ = leader;
   reported_until_ = finished_;
 }
 
-void Controller::on_admin_requests(NodeId from, std::uint64_t tag, ByteView payload) {
-  std::unique_ptr<AdminCall> call = relay_.accept(from, tag, payload);
+void Controller::on_admin_requests(const peer::RpcCaller& caller, ByteView payload) {
+  std::unique_ptr<AdminCall> call = relay_.accept(caller, payload);
   if (call == nullptr) return;
   call->finish = &with_component<&AdminRelay::respond>;
   submit_admin_call(context_, std::move(call));
@@ -186,7 +158,7 @@ void Controller::on_admin_requests(NodeId from, std::uint64_t tag, ByteView payl
 // Handles automatic topic creation for a node of release 0.1, which expects no response.
 void Controller::on_requested_changes(ByteView payload) {
   if (!context_.options().auto_create_topics) return;
-  if (!context_.group(RaftGroupId(0))->leading() || queued_changes_ == kRequestedChangesMax) return;
+  if (!group_.leading() || queued_changes_ == kRequestedChangesMax) return;
   ByteReader reader(payload);
   const std::uint32_t count = reader.count(sizeof(std::uint32_t));
   auto call = std::make_unique<AdminCall>();

@@ -4,22 +4,23 @@
 #include <utility>
 
 #include "admin_validation.h"
+#include "esc/base/byte_codec.h"
 #include "esc/broker/services.h"
 
 namespace esc::broker {
 namespace {
 
 constexpr FeatureLevel kLevelOfSizing{4};
-constexpr Nanos kCoresRequestInterval = 100 * kMillisecond;
+constexpr peer::RpcMethod kCountCores{
+    .kind = kServiceCoresRequest, .timeout = kSecond, .resend_after = 100 * kMillisecond};
 
 }  // namespace
 
 bool InitialSizing::advance(Nanos now) {
   if (!master_.never_had_topics() || own_cores() == 0) return true;
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-  if (!group.leading() || group.level() < kLevelOfSizing) return true;
-  if (attempt_.term != group.term()) {
-    attempt_ = {.term = group.term(), .deadline = now + kTimeout};
+  if (!group_.leading() || group_.level() < kLevelOfSizing) return true;
+  if (attempt_.term != group_.term()) {
+    attempt_ = {.term = group_.term(), .deadline = now + kTimeout};
     attempt_.cores[context_.options().node] = own_cores();
   }
   if (attempt_.finished) return true;
@@ -35,20 +36,19 @@ bool InitialSizing::advance(Nanos now) {
 bool InitialSizing::grow(Nanos now) {
   if (master_.groups().groups != 0) return groups_in_use(context_).size() >= master_.groups().groups;
   const std::uint32_t first = context_.options().first_groups();
-  const std::optional<std::uint32_t> wanted = wanted_groups(now);
+  const std::optional<std::uint32_t> wanted = wanted_groups();
   if (wanted == first) return true;
-  replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   // An uncommitted entry could be an administrator's change of the same number.
-  if (!wanted || group.commit_index() < group.core().last_index()) return false;
+  if (!wanted || group_.commit_index() < group_.core().last_index()) return false;
   const replica::SetRaftGroupCount command{{.groups = *wanted, .later = *wanted - first}};
   attempt_.proposal =
-      group.append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(command))
+      group_.append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(command))
           .value_or(Index(0));
   if (std::exchange(attempt_.timed_out, false)) attempt_.deadline = now + kTimeout;
   return false;
 }
 
-std::optional<std::uint32_t> InitialSizing::wanted_groups(Nanos now) {
+std::optional<std::uint32_t> InitialSizing::wanted_groups() {
   const auto& nodes = context_.cluster().nodes();
   const std::uint32_t first = context_.options().first_groups();
   std::uint32_t fewest = UINT32_MAX;
@@ -57,30 +57,30 @@ std::optional<std::uint32_t> InitialSizing::wanted_groups(Nanos now) {
       std::ranges::count_if(nodes, [](const NodeView& node) { return !node.record.leaving; });
   std::optional wanted = raft_groups_for(first, fewest, static_cast<std::uint32_t>(staying));
   if (wanted == first) return wanted;
-  const bool due = now >= attempt_.next_request;
-  if (due) attempt_.next_request = now + kCoresRequestInterval;
   for (const NodeView& node : nodes) {
     if (node.record.leaving || attempt_.cores.contains(node.record.node)) continue;
     wanted.reset();
-    if (due)
-      static_cast<void>(
-          context_.group(RaftGroupId(0))->send_service(node.record.node, {.kind = kServiceCoresRequest}, {}));
+    ask_for_cores(node.record.node);
   }
   return wanted;
+}
+
+void InitialSizing::ask_for_cores(NodeId node) {
+  if (context_.shutting_down() || !asked_.insert(node).second) return;
+  rpc_.call({group_.id(), node}, kCountCores, {}, [this, node](std::optional<peer::RpcResponse> response) {
+    asked_.erase(node);
+    if (response) attempt_.cores[node] = ByteReader(response->payload).number<std::uint32_t>();
+  });
 }
 
 std::uint32_t InitialSizing::own_cores() const {
   return context_.options().automatic_group_count ? context_.router().cores() : 0;
 }
 
-void InitialSizing::on_service(NodeId from, peer::Service service) {
-  if (service.kind == kServiceCores) {
-    attempt_.cores[from] = static_cast<std::uint32_t>(service.tag);
-    return;
-  }
-  // If the response is dropped, the leader asks again.
-  static_cast<void>(
-      context_.group(RaftGroupId(0))->send_service(from, {.kind = kServiceCores, .tag = own_cores()}, {}));
+void InitialSizing::on_request(const peer::RpcCaller& caller) {
+  std::vector<std::byte> response;
+  ByteWriter(response).number(own_cores());
+  rpc_.respond(caller, response);
 }
 
 }  // namespace esc::broker

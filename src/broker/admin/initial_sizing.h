@@ -9,8 +9,10 @@
 
 #include <map>
 #include <optional>
+#include <set>
 
 #include "esc/broker/core_context.h"
+#include "esc/peer/rpc.h"
 
 namespace esc::broker {
 
@@ -19,18 +21,22 @@ class InitialSizing {
   // How long each leader delays topic creation. Clients usually time out after 30 seconds.
   static constexpr Nanos kTimeout = 15 * kSecond;
 
-  InitialSizing(CoreContext& context, const replica::Catalog& master) : context_(context), master_(master) {}
+  // `group` is Raft group 0.
+  InitialSizing(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group,
+                const replica::Catalog& master)
+      : context_(context), rpc_(rpc), group_(group), master_(master) {}
 
   // Returns true if topics may be created and administrators may change the number.
   [[nodiscard]] bool advance(Nanos now);
-  // Handles kServiceCoresRequest and kServiceCores.
-  void on_service(NodeId from, peer::Service service);
+  // Handles kServiceCoresRequest.
+  void on_request(const peer::RpcCaller& caller);
 
  private:
   // Returns 0 if this node's configuration sets the number of Raft groups, which prevents growth.
   [[nodiscard]] std::uint32_t own_cores() const;
   // Returns nullopt while the result depends on a node that has not responded.
-  [[nodiscard]] std::optional<std::uint32_t> wanted_groups(Nanos now);
+  [[nodiscard]] std::optional<std::uint32_t> wanted_groups();
+  void ask_for_cores(NodeId node);
   // Returns true when the cluster has its number of Raft groups, and all of them can get partitions.
   [[nodiscard]] bool grow(Nanos now);
 
@@ -38,7 +44,6 @@ class InitialSizing {
   struct Attempt {
     Term term{};
     Nanos deadline = 0;
-    Nanos next_request = 0;
     std::map<NodeId, std::uint32_t> cores{};
     Index proposal{};
     bool timed_out = false;
@@ -46,8 +51,11 @@ class InitialSizing {
   };
 
   CoreContext& context_;
+  peer::Rpc& rpc_;
+  replica::RaftGroup& group_;
   const replica::Catalog& master_;
   Attempt attempt_;
+  std::set<NodeId> asked_;  // the nodes with a call in flight
 };
 
 }  // namespace esc::broker

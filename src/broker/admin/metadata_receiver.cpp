@@ -69,10 +69,12 @@ std::uint32_t MetadataReceiver::do_work() {
 
 // Applies the topic's settings on followers too, because each replica compacts independently.
 void MetadataReceiver::notify_partitions(const TopicView& view) {
-  for (const replica::PartitionAssignment& assignment : view.topic->partitions) {
-    replica::RaftGroup* const group = context_.group(assignment.group);
-    replica::Partition* const partition = group == nullptr ? nullptr : group->find(assignment.id);
-    if (partition != nullptr) apply_to(view.settings, *partition);
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    const RaftGroupId id = group->id();
+    for (const replica::PartitionAssignment& assignment : view.topic->partitions) {
+      replica::Partition* const partition = assignment.group == id ? group->find(assignment.id) : nullptr;
+      if (partition != nullptr) apply_to(view.settings, *partition);
+    }
   }
 }
 
@@ -91,7 +93,7 @@ void MetadataReceiver::notify_groups() {
   const std::uint64_t version = context_.cluster().nodes_version();
   const bool new_nodes = std::exchange(nodes_version_, version) != version;
   for (replica::RaftGroup* const group : context_.local_groups()) notify_group(*group, new_nodes);
-  if (new_nodes && context_.group(RaftGroupId(0)) != nullptr) warn_if_leaving();
+  if (new_nodes && context_.is_controller_core()) warn_if_leaving();
 }
 
 void MetadataReceiver::notify_group(replica::RaftGroup& group, bool new_nodes) {

@@ -9,18 +9,13 @@
 #include <vector>
 
 #include "budget_publisher.h"
+#include "committed_catalog.h"
 #include "esc/broker/core_context.h"
 #include "reconciler.h"
 
 namespace esc::broker {
 
 class Clients;
-
-struct MetadataChange {
-  Index index;
-  std::vector<std::byte> bytes;  // a command, or the whole catalog
-  bool whole = false;
-};
 
 // Delivers one change to one core.
 struct MetadataCall : Call {

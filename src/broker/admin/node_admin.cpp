@@ -31,8 +31,12 @@ bool counts(CoreContext& here, NodeId node) {
 
 }  // namespace
 
-NodeAdmin::NodeAdmin(CoreContext& context, const Upgrade& upgrade)
-    : context_(context), upgrade_(upgrade), node_addresses_(own_record(context.options())) {}
+NodeAdmin::NodeAdmin(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group, const Upgrade& upgrade)
+    : context_(context),
+      rpc_(rpc),
+      group_(group),
+      upgrade_(upgrade),
+      node_addresses_(own_record(context.options())) {}
 
 replica::NodeList NodeAdmin::current(const replica::Catalog& master, const BrokerOptions& options) {
   if (!master.nodes().nodes.empty()) return master.nodes();
@@ -40,12 +44,11 @@ replica::NodeList NodeAdmin::current(const replica::Catalog& master, const Broke
 }
 
 std::uint32_t NodeAdmin::do_work(Nanos now, const replica::Catalog& master, Index known) {
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-  if (!group.leading() || group.term() != term_) {
+  if (!group_.leading() || group_.term() != term_) {
     // An uncommitted proposal may be lost when leadership changes.
     pending_ = Index(0);
     nobody_counts_ = NodeId(0);
-    term_ = group.leading() ? group.term() : Term(0);
+    term_ = group_.leading() ? group_.term() : Term(0);
     if (!admin_requests_.empty() && admin_requests_.front().index > master.applied()) {
       admin_requests_.front().index = Index(0);
       admin_requests_.front().code = wire::ErrorCode::not_controller;
@@ -53,8 +56,8 @@ std::uint32_t NodeAdmin::do_work(Nanos now, const replica::Catalog& master, Inde
     }
   }
   const std::uint32_t work = respond(master, known);
-  if (group.leading() && pending_ <= master.applied()) finish_removal(now, master);
-  if (group.leading() && pending_ <= master.applied()) propose_address_changes(now, master);
+  if (group_.leading() && pending_ <= master.applied()) finish_removal(now, master);
+  if (group_.leading() && pending_ <= master.applied()) propose_address_changes(now, master);
   report_address(now, master);
   return work;
 }
@@ -76,7 +79,7 @@ std::uint32_t NodeAdmin::respond(const replica::Catalog& master, Index known) {
 }
 
 bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const replica::Catalog& master) {
-  if (!context_.group(RaftGroupId(0))->leading()) {
+  if (!group_.leading()) {
     admin_request.code = wire::ErrorCode::not_controller;
     admin_request.message = "this node is not the controller; see controller_id in the metadata";
     return true;
@@ -158,8 +161,7 @@ std::string NodeAdmin::reject_remove(const replica::NodeList& nodes, NodeId node
   }
   if (nodes.nodes.size() == 1) return "the only node of a cluster cannot be removed";
   // Checking Raft group 0 is enough, because all Raft groups have the same members.
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-  const raft::Core& core = group.core();
+  const raft::Core& core = group_.core();
   const Nanos now = context_.env().clock.now();
   std::size_t remaining = 0;
   std::size_t alive = 0;
@@ -168,7 +170,7 @@ std::string NodeAdmin::reject_remove(const replica::NodeList& nodes, NodeId node
     ++remaining;
     const auto peer = std::ranges::find(core.peers(), voter, &raft::Progress::node);
     const bool heard =
-        voter == context_.options().node || (group.linked(voter) && peer != core.peers().end() &&
+        voter == context_.options().node || (group_.linked(voter) && peer != core.peers().end() &&
                                              peer->last_contact > 0 && now - peer->last_contact < kHeardOf);
     alive += heard ? 1 : 0;
   }
@@ -195,9 +197,8 @@ void NodeAdmin::request_remove(NodeChangeRequest& admin_request, replica::NodeLi
 }
 
 bool NodeAdmin::propose(const replica::NodeList& nodes, Index& index) {
-  const auto proposed = context_.group(RaftGroupId(0))
-                            ->append_command(logfmt::EntryKind::metadata, PartitionId(0),
-                                             replica::encode(replica::SetNodes{nodes}));
+  const auto proposed = group_.append_command(logfmt::EntryKind::metadata, PartitionId(0),
+                                              replica::encode(replica::SetNodes{nodes}));
   if (!proposed) return false;  // no room or no longer the leader; handled in the next iteration
   index = pending_ = *proposed;
   return true;
@@ -206,19 +207,18 @@ bool NodeAdmin::propose(const replica::NodeList& nodes, Index& index) {
 // --- address changes -------------------------------------------------------------------------------
 
 void NodeAdmin::report_address(Nanos now, const replica::Catalog& master) {
-  replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-  const NodeId leader = group.leader();
-  const NodeId told = leader == context_.options().node || !group.linked(leader) ? NodeId(0) : leader;
+  const NodeId leader = group_.leader();
+  const NodeId told = leader == context_.options().node || !group_.linked(leader) ? NodeId(0) : leader;
   const std::vector<std::byte> next_update =
       node_addresses_.next_update({.now = now, .leader = told, .list = &master.nodes()});
-  if (!next_update.empty() && !group.send_service(told, {.kind = kServiceHome, .tag = 0}, next_update))
+  if (!next_update.empty() && !rpc_.notify({group_.id(), told}, {.kind = kServiceHome}, next_update))
     node_addresses_.on_send_failed();
 }
 
 // The first replicated node list comes from this node's configuration file. It must include every Raft
 // member, because a missing member would be removed.
 bool NodeAdmin::has_all_members(const replica::NodeList& nodes) const {
-  const raft::Configuration& members = context_.group(RaftGroupId(0))->core().configuration();
+  const raft::Configuration& members = group_.core().configuration();
   return std::ranges::all_of(members.incarnations, [&](const raft::MemberIncarnation& member) {
     return nodes.find(member.node) != nullptr;
   });
@@ -229,11 +229,10 @@ void NodeAdmin::propose_address_changes(Nanos now, const replica::Catalog& maste
   next_settling_ = now + kSettleInterval;
   // A new cluster sets its feature level first.
   if (upgrade_.initial_level_pending()) return;
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
   const replica::NodeList before = current(master, context_.options());
   replica::NodeList nodes = before;
   const auto rejected = node_addresses_.settle(nodes, context_.cluster().level(), [&](NodeId node) {
-    return node == context_.options().node || group.linked(node);
+    return node == context_.options().node || group_.linked(node);
   });
   for (const NodeAddresses::Rejected& each : rejected)
     context_.log().log_limited(

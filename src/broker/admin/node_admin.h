@@ -31,9 +31,9 @@ struct NodeChangeRequest : Call, RouterOwned, ListNode<NodeChangeRequest> {
 
 class NodeAdmin {
  public:
-  // `upgrade` shows whether a new cluster has yet to set its initial feature level. Address changes wait
-  // until that level is set.
-  NodeAdmin(CoreContext& context, const Upgrade& upgrade);
+  // `group` is Raft group 0. `upgrade` shows whether a new cluster has yet to set its initial feature level.
+  // Address changes wait until that level is set.
+  NodeAdmin(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group, const Upgrade& upgrade);
 
   void enqueue(NodeChangeRequest& admin_request) { admin_requests_.push_back(admin_request); }
   // Advances pending changes. `master` is the committed catalog, and `known` is the catalog index that all
@@ -67,6 +67,8 @@ class NodeAdmin {
   void check_leaving(NodeId node);
 
   CoreContext& context_;
+  peer::Rpc& rpc_;
+  replica::RaftGroup& group_;
   const Upgrade& upgrade_;
   IntrusiveList<NodeChangeRequest> admin_requests_;
   // The Raft index of the latest proposed node list. No further list is proposed until this one is applied.

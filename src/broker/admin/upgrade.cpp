@@ -16,16 +16,15 @@ constexpr Nanos kReportInterval = 2 * kSecond;
 }  // namespace
 
 std::uint32_t Upgrade::do_work(Nanos now) {
-  replica::RaftGroup* const first = context_.group(RaftGroupId(0));
   if (now >= next_look_ || !admin_requests_.empty()) look(now);
   if (context_.options().injected_bug == InjectedBug::level_raised_early)
-    first->raise_level(first->level_max(context_.options().node));
+    group_.raise_level(group_.level_max(context_.options().node));
   if (initial_level_pending()) {
     look(now);  // the nodes that just elected the leader are connected now
-    if (initial_level_pending()) first->raise_level(std::min(first->begun_at(), level_of_seen()));
+    if (initial_level_pending()) group_.raise_level(std::min(group_.begun_at(), level_of_seen()));
   }
   // Keep the first entry, which identifies the Raft log as new.
-  first->keep_whole_log(first->core().commit_index() == Index(0) || initial_level_pending());
+  group_.keep_whole_log(group_.core().commit_index() == Index(0) || initial_level_pending());
   if (now >= next_report_) notify(now);
   return respond();
 }
@@ -37,26 +36,24 @@ void Upgrade::on_level(FeatureLevel level) {
 }
 
 bool Upgrade::initial_level_pending() const {
-  const replica::RaftGroup* const first = context_.group(RaftGroupId(0));
-  return first != nullptr && master_.applied() == Index(0) && first->level() < first->begun_at() &&
-         first->level() < level_of_seen();
+  return master_.applied() == Index(0) && group_.level() < group_.begun_at() &&
+         group_.level() < level_of_seen();
 }
 
 // --- feature levels that the nodes support ---------------------------------------------------------
 
 void Upgrade::look(Nanos now) {
   next_look_ = now + kLookInterval;
-  const replica::RaftGroup& first = *context_.group(RaftGroupId(0));
   const NodeId self = context_.options().node;
   const std::vector<replica::NodeRecord>& changed = master_.nodes().nodes;
   looked_.clear();
   for (const replica::NodeRecord& record : changed.empty() ? context_.options().nodes : changed) {
     const auto known = std::ranges::find(nodes_, record.node, &NodeFeatureLevel::node);
     looked_.push_back(known != nodes_.end() ? *known : NodeFeatureLevel{.node = record.node});
-    if (record.node == self || first.linked(record.node))
-      looked_.back() = {record.node, first.level_max(record.node), now};
+    if (record.node == self || group_.linked(record.node))
+      looked_.back() = {record.node, group_.level_max(record.node), now};
   }
-  if (looked_.empty()) looked_.push_back({self, first.level_max(self), now});
+  if (looked_.empty()) looked_.push_back({self, group_.level_max(self), now});
   std::swap(nodes_, looked_);
 }
 
@@ -65,7 +62,6 @@ void Upgrade::look(Nanos now) {
 void Upgrade::notify(Nanos now) {
   next_report_ = now + kReportInterval;
   if (nodes_.size() < 2) return;
-  replica::RaftGroup& first = *context_.group(RaftGroupId(0));
   reported_.clear();
   ByteWriter writer(reported_);
   for (const NodeFeatureLevel& node : nodes_) {
@@ -76,8 +72,7 @@ void Upgrade::notify(Nanos now) {
   }
   if (reported_.empty()) return;
   for (const NodeFeatureLevel& node : nodes_) {
-    if (first.linked(node.node))
-      static_cast<void>(first.send_service(node.node, {.kind = kServiceLevels, .tag = 0}, reported_));
+    if (group_.linked(node.node)) rpc_.notify({group_.id(), node.node}, {.kind = kServiceLevels}, reported_);
   }
 }
 
@@ -131,9 +126,8 @@ std::uint32_t Upgrade::respond() {
 
 // Finalizes the upgrade or rejects the request. Returns false while the change is in progress.
 bool Upgrade::apply_change(FeatureLevelRequest& admin_request) {
-  replica::RaftGroup& first = *context_.group(RaftGroupId(0));
-  const FeatureLevel wanted = first.level_max(context_.options().node);
-  if (!first.leading()) {
+  const FeatureLevel wanted = group_.level_max(context_.options().node);
+  if (!group_.leading()) {
     admin_request.code = wire::ErrorCode::not_controller;
     admin_request.message = "this node is not the controller; see controller_id in the metadata";
     return true;
@@ -145,7 +139,7 @@ bool Upgrade::apply_change(FeatureLevelRequest& admin_request) {
         who + ". Start this release on every node, or decommission lost nodes with esctl node remove";
     return true;
   }
-  first.raise_level(wanted);
+  group_.raise_level(wanted);
   return false;
 }
 

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "esc/broker/core_context.h"
+#include "esc/peer/rpc.h"
 #include "esc/wire/error_code.h"
 
 namespace esc::broker {
@@ -38,7 +39,9 @@ struct FeatureLevelRequest : Call, RouterOwned, ListNode<FeatureLevelRequest> {
 
 class Upgrade {
  public:
-  Upgrade(CoreContext& context, const replica::Catalog& master) : context_(context), master_(master) {}
+  // `group` is Raft group 0.
+  Upgrade(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group, const replica::Catalog& master)
+      : context_(context), rpc_(rpc), group_(group), master_(master) {}
 
   std::uint32_t do_work(Nanos now);
   // Sends the new feature level of Raft group 0 to every core.
@@ -66,6 +69,8 @@ class Upgrade {
   [[nodiscard]] std::string describe_blockers(FeatureLevel level) const;
 
   CoreContext& context_;
+  peer::Rpc& rpc_;
+  replica::RaftGroup& group_;
   const replica::Catalog& master_;        // the committed cluster metadata
   std::vector<NodeFeatureLevel> nodes_;   // sorted by node id
   std::vector<NodeFeatureLevel> looked_;  // a scratch buffer for look()

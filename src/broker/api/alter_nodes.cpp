@@ -36,8 +36,7 @@ void handle_alter_nodes(Broker& broker, Request& request) {
   admin_request->record.peer_port = static_cast<std::uint16_t>(asked->peer_port);
   admin_request->record.rack = asked->rack;
   Router& router = broker.context().router();
-  router.call<&NodeAdmin::enqueue, &node_change_done>(router.core_of(RaftGroupId(0)),
-                                                      std::move(admin_request));
+  router.call<&NodeAdmin::enqueue, &node_change_done>(kControllerCore, std::move(admin_request));
 }
 
 namespace {

@@ -23,7 +23,7 @@ void submit_client_call(Broker& broker, std::unique_ptr<AdminCall> call) {
   // The call may take long and has its own copies of the data. Only Metadata reads its request again.
   if (!call->automatic) broker.request_manager().release_frame(*call->request);
   Router& router = context.router();
-  router.call<&AdminQueue::enqueue, &finish_client_call>(router.core_of(RaftGroupId(0)), std::move(call));
+  router.call<&AdminQueue::enqueue, &finish_client_call>(kControllerCore, std::move(call));
 }
 
 }  // namespace esc::broker

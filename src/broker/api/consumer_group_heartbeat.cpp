@@ -64,7 +64,7 @@ struct ConsumerHeartbeatCall final : CoordinatorCall {
   coord::Viewer viewer;
 
   void begin(coord::Coordinator& coordinator) override {
-    if (owner->context().group(group)->level() < kConsumerGroupsSince) {
+    if (replica->level() < kConsumerGroupsSince) {
       answer.code = wire::ErrorCode::unsupported_version;
       answer.message =
           "group.protocol=consumer needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "

@@ -54,10 +54,10 @@ struct StagingCall final : CommitCall<wire::TxnOffsetCommitResponse> {
   Index branch{0};
 
   bool may_begin(CoreContext& context) override {
-    return !context.group(group)->participant().holds_up(writer) || context.env().clock.now() >= deadline;
+    return !replica->participant().holds_up(writer) || context.env().clock.now() >= deadline;
   }
   void begin(coord::Coordinator& coordinator) override {
-    const auto entered = owner->context().group(group)->participant().enter(writer);
+    const auto entered = replica->participant().enter(writer);
     branch = entered.value_or(Index(0));
     if (entered) return CommitCall::begin(coordinator);
     answer.code = entered.error() == Errc::stale_epoch ? wire::ErrorCode::invalid_producer_epoch
@@ -66,8 +66,7 @@ struct StagingCall final : CommitCall<wire::TxnOffsetCommitResponse> {
   }
   bool may_finish(CoreContext& context) override {
     if (answer.code != wire::ErrorCode::none) return true;
-    const auto branch_status =
-        context.group(group)->participant().branch_status(writer.owner.producer, branch);
+    const auto branch_status = replica->participant().branch_status(writer.owner.producer, branch);
     if (!branch_status && context.env().clock.now() < deadline && !context.shutting_down()) return false;
     answer.code = branch_status.value_or(wire::ErrorCode::coordinator_load_in_progress);
     if (answer.code == wire::ErrorCode::not_leader_or_follower)
@@ -199,7 +198,7 @@ struct OffsetFetchCall final : CoordinatorCall {
     confirmed.done = [](replica::CommitWaiter& waiter, Errc code) {
       static_cast<OffsetFetchCall*>(waiter.context)->on_confirmed(code);
     };
-    owner->context().group(group)->confirm_leadership(confirmed);
+    replica->confirm_leadership(confirmed);
   }
   void on_confirmed(Errc code) {
     if (code == Errc::ok)

@@ -13,10 +13,7 @@ constexpr std::int64_t kAllRecords = -1;  // up to the high watermark
 struct DeleteItem;
 using DeletePart = Part<DeleteItem>;
 
-struct DeleteItem : replica::CommitWaiter {
-  PartitionId partition;
-  RaftGroupId group;
-  wire::ErrorCode code = wire::ErrorCode::none;
+struct DeleteItem : PartitionItem, replica::CommitWaiter {
   Offset start;
   bool deletes = false;  // the topic's cleanup.policy has `delete`
   DeletePart* call = nullptr;
@@ -61,7 +58,7 @@ void finish_delete(Broker& broker, Request& request) {
 }
 
 void visit(DeletePart& call, DeleteItem& item) {
-  replica::RaftGroup& group = *call.owner->group(item.group);
+  replica::RaftGroup& group = *item.replica;
   const replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition != nullptr, -1);
   if (item.code != wire::ErrorCode::none) return;

@@ -9,11 +9,6 @@
 namespace esc::broker {
 namespace {
 
-struct Asked {
-  PartitionId partition;
-  RaftGroupId group;
-  wire::ErrorCode code = wire::ErrorCode::none;
-};
 // One core's result for a requested partition.
 struct Found {
   std::size_t at = 0;
@@ -21,7 +16,7 @@ struct Found {
   std::vector<replica::ProducerInfo> producers;
 };
 
-std::vector<Found> collect(CoreContext& context, std::span<const Asked> asked);
+std::vector<Found> collect(CoreContext& context, std::span<const PartitionItem> asked);
 bool take(Request& request, const Found& found, wire::DescribeProducersResponse::Partition& answer);
 
 }  // namespace
@@ -30,7 +25,7 @@ void handle_describe_producers(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::DescribeProducersRequest>(request);
   if (asked == nullptr) return;
   const std::size_t count = count_partitions(asked->topics);
-  const auto items = request.memory.allocate<Asked>(count);
+  const auto items = request.memory.allocate<PartitionItem>(count);
   const auto answers = request.memory.allocate<wire::DescribeProducersResponse::Partition>(count);
   const auto topics = request.memory.allocate<wire::DescribeProducersResponse::Topic>(asked->topics.size());
   if (items.data() == nullptr || answers.data() == nullptr || topics.data() == nullptr)
@@ -46,7 +41,9 @@ void handle_describe_producers(Broker& broker, Request& request) {
       answers[at].partition_index = index;
       (void)locate(view, index, items[at]);
       if (rejection != wire::ErrorCode::none) items[at].code = rejection;
-      answers[at].error_code = items[at].code;
+      // The core of the replica, if there is one, replaces NOT_LEADER_OR_FOLLOWER (6).
+      answers[at].error_code =
+          items[at].code == wire::ErrorCode::none ? wire::ErrorCode::not_leader_or_follower : items[at].code;
       ++at;
     }
   }
@@ -84,17 +81,16 @@ bool take(Request& request, const Found& found, wire::DescribeProducersResponse:
   return true;
 }
 
-std::vector<Found> collect(CoreContext& context, std::span<const Asked> asked) {
+std::vector<Found> collect(CoreContext& context, std::span<const PartitionItem> asked) {
   std::vector<Found> all;
   for (std::size_t at = 0; at < asked.size(); ++at) {
-    if (asked[at].code != wire::ErrorCode::none) continue;
-    const replica::RaftGroup* group = context.group(asked[at].group);
-    if (group == nullptr) continue;  // owned by another core
-    const replica::Partition* partition = group->find(asked[at].partition);
+    PartitionItem item = asked[at];
+    if (item.code != wire::ErrorCode::none || !resolve_item(context.router(), item)) continue;
+    const replica::Partition* partition = item.replica->find(item.partition);
     Found& found = all.emplace_back();
     found.at = at;
-    found.code = check_reader(*group, partition != nullptr, -1);
-    if (found.code == wire::ErrorCode::none) found.producers = group->producers_of(*partition);
+    found.code = check_reader(*item.replica, partition != nullptr, -1);
+    if (found.code == wire::ErrorCode::none) found.producers = item.replica->producers_of(*partition);
   }
   return all;
 }

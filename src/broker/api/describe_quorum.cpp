@@ -28,7 +28,8 @@ struct QuorumRoom {
   }
 };
 
-void respond_with_quorum(Broker& broker, const QuorumCall& call);
+void respond_with_quorum(Broker& broker, Request& request, const wire::DescribeQuorumRequest& asked,
+                         const QuorumView& view);
 std::span<const wire::DescribeQuorumResponse::Node> describe_nodes(const ClusterView& cluster,
                                                                    const QuorumRoom& room);
 void describe_group(CoreContext& context, const QuorumView& view,
@@ -43,27 +44,21 @@ wire::Uuid id_of(raft::Incarnation incarnation);
 void handle_describe_quorum(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::DescribeQuorumRequest>(request);
   if (asked == nullptr) return;
-  const auto calls = request.memory.allocate<QuorumCall>(1);
-  if (calls.data() == nullptr)
-    return broker.request_manager().protocol_error(request, "no memory for the request");
-  request.state = const_cast<wire::DescribeQuorumRequest*>(asked);
-  QuorumCall& call = calls[0];
-  call.request = &request;
-  Router& router = broker.context().router();
-  router.call<&QuorumStatus::enqueue, &respond_with_quorum>(router.core_of(RaftGroupId(0)), call);
+  request_quorum(broker.rpc(), [&broker, &request, asked](const QuorumView& view) {
+    respond_with_quorum(broker, request, *asked, view);
+  });
 }
 
 namespace {
 
-void respond_with_quorum(Broker& broker, const QuorumCall& call) {
-  Request& request = *call.request;
-  const auto& asked = *static_cast<const wire::DescribeQuorumRequest*>(request.state);
+void respond_with_quorum(Broker& broker, Request& request, const wire::DescribeQuorumRequest& asked,
+                         const QuorumView& view) {
   const std::size_t count = count_partitions(asked.topics);
   const std::size_t nodes = broker.context().cluster().nodes().size();
   const QuorumRoom room{
       .topics = request.memory.allocate<wire::DescribeQuorumResponse::Topic>(asked.topics.size()),
       .partitions = request.memory.allocate<wire::DescribeQuorumResponse::Partition>(count),
-      .members = request.memory.allocate<wire::DescribeQuorumResponse::Replica>(call.view.members.size()),
+      .members = request.memory.allocate<wire::DescribeQuorumResponse::Replica>(view.members.size()),
       .nodes = request.memory.allocate<wire::DescribeQuorumResponse::Node>(nodes),
       .listeners = request.memory.allocate<wire::DescribeQuorumResponse::Listener>(nodes)};
   if (!room.complete()) return broker.request_manager().protocol_error(request, "no memory for the response");
@@ -76,10 +71,10 @@ void respond_with_quorum(Broker& broker, const QuorumCall& call) {
       described.partition_index = partition.partition_index;
       if (topic.topic_name != kMetadataTopic || partition.partition_index != 0)
         described.error_code = wire::ErrorCode::unknown_topic_or_partition;
-      else if (call.view.leader == NodeId(0))
+      else if (view.leader == NodeId(0))
         described.error_code = wire::ErrorCode::leader_not_available;
       else
-        describe_group(broker.context(), call.view, room.members, described);
+        describe_group(broker.context(), view, room.members, described);
     }
   }
   wire::DescribeQuorumResponse response;

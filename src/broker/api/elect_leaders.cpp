@@ -1,11 +1,12 @@
-// Handles ElectLeaders. It moves Raft groups to their preferred leaders (ClusterView::leader_preference) at
-// once, which otherwise happens a few seconds after those nodes catch up. All partitions of a Raft group move
+// Handles ElectLeaders. It moves Raft groups to their preferred leaders (ClusterView::replicas) at once,
+// which otherwise happens a few seconds after those nodes catch up. All partitions of a Raft group move
 // together.
 #include "esc/wire/api/elect_leaders.h"
 
 #include <algorithm>
 
-#include "../core/every_core.h"
+#include "../core/access.h"
+#include "../core/request_fields.h"
 #include "../requests/respond.h"
 #include "esc/broker/services.h"
 #include "handlers.h"
@@ -48,7 +49,6 @@ ElectState* make_state(CoreContext& context, Request& request, const std::vector
 std::vector<Election> rows_of(const ClusterView& cluster, const wire::ElectLeadersRequest& asked);
 void look(io::Timer& timer);
 void respond(Broker& broker, Request& request, ElectState& state);
-void ask_leaders(CoreContext& context, std::vector<RaftGroupId> groups);
 wire::ErrorCode evaluate(const ClusterView& cluster, RaftGroupId group, bool unclean);
 NodeId wanted_leader(const ClusterView& cluster, RaftGroupId group);
 
@@ -66,10 +66,10 @@ void handle_elect_leaders(Broker& broker, Request& request) {
   request.state = state;
   request.timer.context = &request;
   request.timer.fire = &look;
-  std::vector<RaftGroupId> groups;
-  for (std::uint32_t id = 0; id < state->outcomes.size(); ++id)
-    if (state->outcomes[id] == kWaits) groups.emplace_back(id);
-  if (!groups.empty()) ask_leaders(broker.context(), std::move(groups));
+  for (RaftGroupId id(0); id.value() < state->outcomes.size(); ++id) {
+    if (state->outcomes[id.value()] == kWaits)
+      broker.rpc().notify({.group = id}, {.kind = kServiceBalance}, {});
+  }
   look(request.timer);
 }
 
@@ -158,21 +158,6 @@ void respond(Broker& broker, Request& request, ElectState& state) {
   broker.request_manager().respond(request, state.response);
 }
 
-// Requests a leadership transfer from the current leader of each Raft group.
-void ask_leaders(CoreContext& context, std::vector<RaftGroupId> groups) {
-  notify_every_core(context.router(), [groups = std::move(groups)](CoreContext& target) {
-    for (const RaftGroupId id : groups) {
-      replica::RaftGroup* const group = target.group(id);
-      if (group == nullptr) continue;
-      if (group->leading()) {
-        group->hurry_balance();
-      } else if (group->leader() != NodeId(0) && group->leader() != target.options().node) {
-        static_cast<void>(group->send_service(group->leader(), {.kind = kServiceBalance, .tag = 0}, {}));
-      }
-    }
-  });
-}
-
 wire::ErrorCode evaluate(const ClusterView& cluster, RaftGroupId group, bool unclean) {
   const NodeId leader = cluster.leader(group);
   if (unclean && leader == NodeId(0)) return wire::ErrorCode::eligible_leaders_not_available;
@@ -180,7 +165,7 @@ wire::ErrorCode evaluate(const ClusterView& cluster, RaftGroupId group, bool unc
 }
 
 NodeId wanted_leader(const ClusterView& cluster, RaftGroupId group) {
-  return cluster.leader_preference(group).front();
+  return cluster.replicas(group).front();
 }
 
 }  // namespace

@@ -14,10 +14,6 @@ namespace {
 RaftGroupId choose_group(const CoreContext& context);
 void respond(Broker& broker, Request& request, wire::ErrorCode code, std::int64_t id);
 
-void respond_with_producer_id(Broker& broker, const ProducerIdCall& call) {
-  respond(broker, *call.request, call.code, call.id);
-}
-
 }  // namespace
 
 void handle_init_producer_id(Broker& broker, Request& request) {
@@ -29,14 +25,12 @@ void handle_init_producer_id(Broker& broker, Request& request) {
   if (const auto rejection = Access(broker.context(), request).check_producer();
       rejection != wire::ErrorCode::none)
     return respond(broker, request, rejection, -1);
-  const auto calls = request.memory.allocate<ProducerIdCall>(1);
-  if (calls.data() == nullptr)
-    return broker.request_manager().protocol_error(request, "no memory for the request");
-  ProducerIdCall& call = calls[0];
-  call.request = &request;
-  call.group = choose_group(broker.context());
-  Router& router = broker.context().router();
-  router.call<&ProducerIds::enqueue, &respond_with_producer_id>(router.core_of(call.group), call);
+  request_producer_id(
+      broker.rpc(), choose_group(broker.context()), [&broker, &request](std::optional<std::int64_t> id) {
+        // All failures are temporary, so the error is a retriable one.
+        respond(broker, request, id ? wire::ErrorCode::none : wire::ErrorCode::coordinator_load_in_progress,
+                id.value_or(-1));
+      });
 }
 
 namespace {

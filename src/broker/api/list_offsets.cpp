@@ -18,14 +18,11 @@ namespace {
 // Scratch space for timestamp lookups. One half holds the batch, and the other its decompressed records.
 constexpr std::size_t kScratchBytes = 4 * 1024 * 1024;
 
-struct OffsetItem {
-  PartitionId partition;
-  RaftGroupId group;
+struct OffsetItem : PartitionItem {
   std::int64_t timestamp = 0;
   std::int32_t leader_epoch = -1;
   bool committed_only = false;
   Offset until{INT64_MAX};  // timestamp lookups report only offsets below this
-  wire::ErrorCode code = wire::ErrorCode::none;
   replica::TimedOffset found;
   wire::ListOffsetsResponse::Partition* answer = nullptr;
   OffsetItem* next = nullptr;
@@ -49,7 +46,7 @@ void respond_to_offsets(Broker& broker, Request& request);
 void run_offsets(CoreContext& context, OffsetsCall& call);
 void on_led(replica::CommitWaiter& waiter, Errc code);
 void continue_lookup(CoreContext& context, OffsetsCall& call);
-bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item);
+bool look_up(OffsetsCall& call, OffsetItem& item);
 void on_found(replica::TimeLookup& lookup, Errc code);
 
 }  // namespace
@@ -123,7 +120,7 @@ void run_offsets(CoreContext& context, OffsetsCall& call) {
     waiter.context = &call;
     waiter.done = &on_led;
     ++call.waiting;
-    context.group(item->group)->confirm_leadership(waiter);
+    item->replica->confirm_leadership(waiter);
   }
   if (--call.waiting == 0) continue_lookup(context, call);
 }
@@ -140,14 +137,14 @@ bool is_led(const OffsetsCall& call, RaftGroupId group) {
 
 void continue_lookup(CoreContext& context, OffsetsCall& call) {
   for (; call.cursor != nullptr; call.cursor = call.cursor->next) {
-    if (!look_up(context, call, *call.cursor)) return;
+    if (!look_up(call, *call.cursor)) return;
   }
   context.router().reply(call);
 }
 
 // Looks up one item. Returns false if it has started an asynchronous lookup.
-bool look_up(CoreContext& context, OffsetsCall& call, OffsetItem& item) {
-  const replica::RaftGroup& group = *context.group(item.group);
+bool look_up(OffsetsCall& call, OffsetItem& item) {
+  const replica::RaftGroup& group = *item.replica;
   const replica::PartitionReader reader = group.reader(item.partition);
   const auto epoch = static_cast<std::int32_t>(group.term().value());
   item.code = check_reader(group, reader.exists(), item.leader_epoch);
@@ -183,10 +180,10 @@ void on_found(replica::TimeLookup& lookup, Errc code) {
   auto& call = *static_cast<OffsetsCall*>(lookup.context);
   CoreContext& context = *call.owner;
   OffsetItem& item = *call.cursor;
-  if (!context.group(item.group)->reader(item.partition).exists()) {
+  if (!item.replica->reader(item.partition).exists()) {
     item.code = wire::ErrorCode::unknown_topic_or_partition;
   } else if (code != Errc::ok) {
-    item.code = failed_read(context, item.group, item.partition, code);
+    item.code = failed_read(context, *item.replica, item.partition, code);
   } else {
     item.found = lookup.found;
   }

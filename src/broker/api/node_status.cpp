@@ -150,7 +150,8 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
   // The core of a Raft group that was just added may not have opened it yet.
   for (RaftGroupId id(0); id.value() < groups; ++id) {
     room.groups[id.value()].group_id = static_cast<std::int32_t>(id.value());
-    room.groups[id.value()].core = static_cast<std::int32_t>(broker.context().router().core_of(id).value());
+    const std::optional<CoreId> core = broker.context().cluster().group(id).core;
+    room.groups[id.value()].core = core ? static_cast<std::int32_t>(core->value()) : -1;
   }
   ask_every_core<Broker>(
       broker.context().router(),
@@ -297,9 +298,9 @@ std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& d
 }
 
 void describe_groups(Broker& broker, const StatusRoom& room) {
-  for (std::size_t id = 0; id < room.groups.size(); ++id) {
-    const replica::RaftGroup* group = broker.context().group(RaftGroupId(static_cast<std::uint32_t>(id)));
-    if (group == nullptr) continue;
+  for (const replica::RaftGroup* const group : broker.context().local_groups()) {
+    const std::size_t id = group->id().value();
+    if (id >= room.groups.size()) continue;  // added since the request arrived
     describe_group(broker, *group, room.peers.subspan(id * raft::kPeersMax, raft::kPeersMax),
                    room.groups[id]);
     const auto members = room.members.subspan(2 * id * kMembersMax, 2 * kMembersMax);
@@ -326,7 +327,7 @@ void describe_group(Broker& broker, const replica::RaftGroup& group, std::span<S
     answer.records += partition->high_watermark().value();
   answer.elected_ms = view.last_leader == NodeId(0) ? -1 : (now - view.elected_at) / kMillisecond;
   answer.previous_leader_id = to_wire(view.previous_leader);
-  answer.preferred_leader_id = to_wire(broker.context().cluster().leader_preference(group.id()).front());
+  answer.preferred_leader_id = to_wire(broker.context().cluster().replicas(group.id()).front());
   answer.disk = describe_disk(broker, group);
   if (core.is_leader()) describe_peers(broker, group, room, answer);
 }

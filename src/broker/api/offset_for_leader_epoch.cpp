@@ -9,10 +9,7 @@
 namespace esc::broker {
 namespace {
 
-struct EpochItem {
-  PartitionId partition;
-  RaftGroupId group;
-  wire::ErrorCode code = wire::ErrorCode::none;
+struct EpochItem : PartitionItem {
   std::int32_t current_epoch = -1;
   std::int32_t epoch = 0;
   replica::EpochEnd found;
@@ -25,7 +22,7 @@ struct EpochState : Scatter<EpochPart> {
   wire::OffsetForLeaderEpochResponse response;
 };
 
-void visit(EpochPart& call, EpochItem& item);
+void visit(EpochPart&, EpochItem& item);
 void finish_epochs(Broker& broker, Request& request);
 
 }  // namespace
@@ -58,8 +55,8 @@ void finish_epochs(Broker& broker, Request& request) {
   broker.request_manager().respond(request, state.response);
 }
 
-void visit(EpochPart& call, EpochItem& item) {
-  const replica::RaftGroup& group = *call.owner->group(item.group);
+void visit(EpochPart&, EpochItem& item) {
+  const replica::RaftGroup& group = *item.replica;
   const replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition != nullptr, item.current_epoch);
   if (item.code == wire::ErrorCode::none) item.found = group.end_of_epoch(*partition, item.epoch);

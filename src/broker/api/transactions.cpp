@@ -42,8 +42,9 @@ ListedIds list_transactions_of(Broker& broker, const wire::ListTransactionsReque
                                const coord::TopicPattern* pattern) {
   ListedIds listed;
   if (broker.context().cluster().level() < txn::kSince) return listed;
-  for (RaftGroupId id(0); id < RaftGroupId(broker.context().options().first_groups()); ++id) {
-    if (broker.context().group(id) == nullptr) continue;
+  for (const replica::RaftGroup* const group : broker.context().local_groups()) {
+    const RaftGroupId id = group->id();
+    if (id >= RaftGroupId(broker.context().options().first_groups())) break;
     const wire::ErrorCode code = broker.transactions().check(id);
     if (code == wire::ErrorCode::coordinator_load_in_progress) listed.code = code;
     if (code != wire::ErrorCode::none) continue;
@@ -64,7 +65,7 @@ std::vector<DescribedId> describe_transactions_of(Broker& broker, wire::Array<wi
   std::vector<DescribedId> all;
   for (std::size_t at = 0; at < ids.size(); ++at) {
     const RaftGroupId home = home_of_transactions(broker.context(), ids[at]);
-    if (broker.context().group(home) == nullptr) continue;
+    if (std::ranges::count(broker.context().local_groups(), home, &replica::RaftGroup::id) == 0) continue;
     const txn::Coordinator& coordinator = broker.transactions().of(home);
     const txn::Record* const record = coordinator.state().find(ids[at]);
     const bool has_any = broker.context().cluster().level() >= txn::kSince;
@@ -159,12 +160,17 @@ void handle_describe_transactions(Broker& broker, Request& request) {
         const Access access(broker.context(), request);
         NamedPartitions partitions(broker.context().cluster(), access);
         std::vector<wire::DescribeTransactionsResponse::Transaction> states(ids.size());
+        for (std::size_t at = 0; at < ids.size(); ++at) {
+          const auto rejection =
+              access.check(auth::Operation::describe, auth::ResourceType::transactional_id, ids[at]);
+          states[at] = {rejection != wire::ErrorCode::none ? rejection : wire::ErrorCode::not_coordinator,
+                        ids[at]};
+        }
         for (const auto& core : cores) {
           for (const auto& [at, code, view] : core.answer) {
-            const auto rejection =
-                access.check(auth::Operation::describe, auth::ResourceType::transactional_id, ids[at]);
-            states[at] = {rejection != wire::ErrorCode::none ? rejection : code, ids[at]};
-            if (states[at].error_code != wire::ErrorCode::none) continue;
+            if (states[at].error_code != wire::ErrorCode::not_coordinator) continue;  // denied
+            states[at].error_code = code;
+            if (code != wire::ErrorCode::none) continue;
             states[at] = {code,
                           ids[at],
                           view.state,

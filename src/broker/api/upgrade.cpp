@@ -31,8 +31,7 @@ void handle_upgrade(Broker& broker, Request& request) {
   admin_request->request = &request;
   admin_request->finalize = asked->finalize;
   Router& router = broker.context().router();
-  router.call<&Upgrade::enqueue, &upgrade_request_done>(router.core_of(RaftGroupId(0)),
-                                                        std::move(admin_request));
+  router.call<&Upgrade::enqueue, &upgrade_request_done>(kControllerCore, std::move(admin_request));
 }
 
 namespace {

@@ -30,9 +30,9 @@ struct AbortState {
 
 // Requests the abort or records its outcome, on the core of the coordinator's Raft group. As in Kafka, a
 // transaction that is not open counts as aborted.
-void advance_abort(Broker& broker, PendingAbort& pending_abort) {
-  const RaftGroupId home = txn::coordinator_of(pending_abort.owner.producer);
-  if (pending_abort.outcome || !broker.context().group(home)->caught_up()) return;
+void advance_abort(Broker& broker, const replica::RaftGroup& group, PendingAbort& pending_abort) {
+  const RaftGroupId home = group.id();
+  if (pending_abort.outcome || !group.caught_up()) return;
   const txn::Record* const record = broker.transactions().of(home).state().find(pending_abort.owner.producer);
   if (record != nullptr && record->owner == pending_abort.owner && record->open()) {
     pending_abort.was_open = true;
@@ -73,10 +73,10 @@ void advance_aborts(io::Timer& timer) {
       broker.context().router(),
       [&state](Broker& target) {
         for (PendingAbort& pending_abort : state.pending_aborts) {
-          const bool here =
-              has_coordinator(target.context().options(), pending_abort.owner.producer) &&
-              target.context().group(txn::coordinator_of(pending_abort.owner.producer)) != nullptr;
-          if (here) advance_abort(target, pending_abort);
+          const std::int64_t producer = pending_abort.owner.producer;
+          if (!has_coordinator(target.context().options(), producer)) continue;
+          for (const replica::RaftGroup* const group : target.context().local_groups())
+            if (group->id() == txn::coordinator_of(producer)) advance_abort(target, *group, pending_abort);
         }
       },
       [&broker, &request, &state](auto&) {

@@ -4,7 +4,6 @@
 #include <memory>
 
 #include "../core/api_rules.h"
-#include "../core/waiting_calls.h"
 #include "../requests/connection.h"
 #include "client_address.h"
 #include "esc/broker/services.h"
@@ -40,8 +39,13 @@ void CatalogWaiters::hold(Request& request) {
 }
 
 std::uint32_t CatalogWaiters::do_work(Nanos now) {
-  std::uint32_t work = reply_to_finished(context_.router(), forwarded_,
-                                         [&](ForwardedRequest& call) { return is_over(call, now); });
+  std::uint32_t work = 0;
+  // Forwarding is pointless once this node can serve the requests itself.
+  for (; !forwarded_.empty() && context_.cluster().current(); ++work) {
+    ForwardedRequest& forwarded = forwarded_.pop_front();
+    rpc_.cancel(forwarded.tag);
+    context_.router().reply(forwarded);
+  }
   while (!waiting_.empty()) {
     Request& request = *waiting_.front();
     const bool gone = is_gone(request);
@@ -62,44 +66,36 @@ std::uint32_t CatalogWaiters::do_work(Nanos now) {
 
 void CatalogWaiters::pass_on(Request& request) {
   auto forwarded = std::make_unique<ForwardedRequest>();
+  forwarded->group = RaftGroupId(0);
   forwarded->request = &request;
   forwarded->frame.assign(request.frame.begin(), request.frame.end());
   forwarded->deadline = request.started + kTimeout;
   Router& router = context_.router();
-  router.call<&CatalogWaiters::enqueue, &CatalogWaiters::take_response>(router.core_of(RaftGroupId(0)),
+  router.call<&CatalogWaiters::enqueue, &CatalogWaiters::take_response>(kControllerCore,
                                                                         std::move(forwarded));
 }
 
 void CatalogWaiters::enqueue(ForwardedRequest& forwarded) {
-  forwarded.tag = ++last_tag_;
+  const peer::RpcMethod method{.kind = kServiceForwardedRequest,
+                               .timeout = forwarded.deadline - context_.env().clock.now(),
+                               .resend_after = kResendAfter};
   forwarded_.push_back(forwarded);
+  forwarded.tag = rpc_.call(
+      {.group = forwarded.group}, method, std::move(forwarded.frame),
+      [this, &forwarded](std::optional<peer::RpcResponse> response) {
+        if (response) forwarded.answer.assign(response->payload.begin(), response->payload.end());
+        forwarded.ListNode<ForwardedRequest>::unlink();
+        context_.router().reply(forwarded);
+      },
+      [this, &forwarded](std::uint32_t sends) { return linked_node(*forwarded.replica, sends); });
 }
 
-// Sends or resends the request when due. Returns true once there is a response or no reason to wait for one.
-bool CatalogWaiters::is_over(ForwardedRequest& forwarded, Nanos now) {
-  if (!forwarded.answer.empty() || context_.cluster().current() || context_.shutting_down() ||
-      now >= forwarded.deadline)
-    return true;
-  if (now < forwarded.ask_again_at) return false;
-  const peer::Service service{.kind = kServiceForwardedRequest, .tag = forwarded.tag};
-  const NodeId node = next_target(forwarded.asked);
-  if (node != NodeId(0) && context_.group(RaftGroupId(0))->send_service(node, service, forwarded.frame)) {
-    forwarded.ask_again_at = now + kResendAfter;
-    ++forwarded.asked;
-  }
-  return false;
-}
-
-// Returns the node to forward to, or 0 if there is none.
-NodeId CatalogWaiters::next_target(std::size_t asked) const {
-  const replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-  const NodeId here = context_.options().node;
-  if (group.leader() != NodeId(0)) return group.leader() == here ? NodeId(0) : group.leader();
+NodeId CatalogWaiters::linked_node(const replica::RaftGroup& group, std::uint32_t turn) const {
   std::vector<NodeId> linked;
   for (const NodeView& node : context_.cluster().nodes()) {
-    if (node.record.node != here && group.linked(node.record.node)) linked.push_back(node.record.node);
+    if (group.linked(node.record.node)) linked.push_back(node.record.node);
   }
-  return linked.empty() ? NodeId(0) : linked[asked % linked.size()];
+  return linked.empty() ? NodeId(0) : linked[turn % linked.size()];
 }
 
 void CatalogWaiters::take_response(ForwardedRequest& forwarded) {
@@ -118,16 +114,9 @@ void CatalogWaiters::take_response(ForwardedRequest& forwarded) {
   request_manager_.complete(request);
 }
 
-void CatalogWaiters::on_service(NodeId from, peer::Service service, ByteView payload) {
-  if (service.kind == kServiceForwardedRequest) return respond_for(from, service.tag, payload);
-  forwarded_.for_each([&](ForwardedRequest& forwarded) {
-    if (forwarded.tag == service.tag) forwarded.answer.assign(payload.begin(), payload.end());
-  });
-}
-
 // --- serving requests from other nodes -----------------------------------------------------------------
 
-void CatalogWaiters::respond_for(NodeId from, std::uint64_t tag, ByteView frame) {
+void CatalogWaiters::on_request(const peer::RpcCaller& caller, ByteView frame) {
   const auto header = wire::parse_request(frame);
   if (!context_.cluster().current() || !header || !api_rules(*header).is_lookup) return;
   // Only the forwarding node knows the client's identity. It responds itself once its ACLs are current.
@@ -143,8 +132,7 @@ void CatalogWaiters::respond_for(NodeId from, std::uint64_t tag, ByteView frame)
   request->frame = ByteView(copy).first(frame.size());
   request->frame_bytes = static_cast<std::uint32_t>(frame.size());
   request->pass_back = &with_component<&CatalogWaiters::pass_back>;
-  request->for_node = from;
-  request->for_tag = tag;
+  request->forwarder = caller;
   request_manager_.dispatch(*request);
 }
 
@@ -155,8 +143,7 @@ void CatalogWaiters::pass_back(const Request& request) {
     answer.insert(answer.end(), bytes, bytes + piece.iov_len);
   }
   if (answer.empty()) return;  // the handler produced no response
-  const peer::Service service{.kind = kServiceForwardedResponse, .tag = request.for_tag};
-  static_cast<void>(context_.group(RaftGroupId(0))->send_service(request.for_node, service, answer));
+  rpc_.respond(request.forwarder, answer);
 }
 
 }  // namespace esc::broker

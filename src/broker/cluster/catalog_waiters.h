@@ -20,17 +20,16 @@
 #include <vector>
 
 #include "esc/broker/request_manager.h"
+#include "esc/peer/rpc.h"
 
 namespace esc::broker {
 
-struct ForwardedRequest : Call, RouterOwned, ListNode<ForwardedRequest> {
+struct ForwardedRequest : RaftGroupCall, RouterOwned, ListNode<ForwardedRequest> {
   Request* request = nullptr;
   std::vector<std::byte> frame;   // the encoded request, without its size prefix
   std::vector<std::byte> answer;  // the response with its size prefix; empty until it arrives
-  std::uint64_t tag = 0;
-  std::size_t asked = 0;  // number of times sent
+  peer::Rpc::Tag tag = 0;
   Nanos deadline = 0;
-  Nanos ask_again_at = 0;
 };
 
 class CatalogWaiters {
@@ -38,16 +37,16 @@ class CatalogWaiters {
   static constexpr Nanos kTimeout = 2 * kSecond;
 
   // `resume` runs the handler of a request that has waited.
-  CatalogWaiters(CoreContext& context, RequestManager& request_manager, Handler resume)
-      : context_(context), request_manager_(request_manager), resume_(resume) {}
+  CatalogWaiters(CoreContext& context, peer::Rpc& rpc, RequestManager& request_manager, Handler resume)
+      : context_(context), rpc_(rpc), request_manager_(request_manager), resume_(resume) {}
 
   // Returns true if the request must wait for the catalog or for earlier waiting requests.
   [[nodiscard]] bool holds_up(const Request& request) const;
   // Queues or forwards the request. When a queued request resumes, its handler runs from the start.
   void hold(Request& request);
 
-  // Handles kServiceForwardedRequest and kServiceForwardedResponse on the core of Raft group 0.
-  void on_service(NodeId from, peer::Service service, ByteView payload);
+  // Handles kServiceForwardedRequest.
+  void on_request(const peer::RpcCaller& caller, ByteView frame);
 
   std::uint32_t do_work(Nanos now);
 
@@ -55,20 +54,17 @@ class CatalogWaiters {
   void pass_on(Request& request);
   void enqueue(ForwardedRequest& forwarded);
   void take_response(ForwardedRequest& forwarded);
-  // Sends or resends the request when that is due. Returns true when forwarding has ended. It ends when the
-  // response arrives, the local catalog becomes current, the deadline passes or the node shuts down.
-  [[nodiscard]] bool is_over(ForwardedRequest& forwarded, Nanos now);
-  [[nodiscard]] NodeId next_target(std::size_t asked) const;
+  // Returns the connected nodes in turn, or 0 if there is none.
+  [[nodiscard]] NodeId linked_node(const replica::RaftGroup& group, std::uint32_t turn) const;
   // Sends the response to the node that forwarded the request.
   void pass_back(const Request& request);
-  void respond_for(NodeId from, std::uint64_t tag, ByteView frame);
 
   CoreContext& context_;
+  peer::Rpc& rpc_;
   RequestManager& request_manager_;
   const Handler resume_;
   std::deque<Request*> waiting_;
   IntrusiveList<ForwardedRequest> forwarded_;
-  std::uint64_t last_tag_ = 0;
 };
 
 }  // namespace esc::broker

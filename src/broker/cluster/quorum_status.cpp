@@ -1,6 +1,7 @@
 #include "quorum_status.h"
 
-#include "../core/waiting_calls.h"
+#include <utility>
+
 #include "esc/base/byte_codec.h"
 #include "esc/broker/services.h"
 #include "esc/raft/core.h"
@@ -8,8 +9,8 @@
 namespace esc::broker {
 namespace {
 
-constexpr Nanos kQuorumTimeout = 2 * kSecond;
-constexpr Nanos kQuorumAskAgainAfter = 50 * kMillisecond;
+constexpr peer::RpcMethod kDescribeQuorum{
+    .kind = kServiceQuorumRequest, .timeout = 2 * kSecond, .resend_after = 50 * kMillisecond};
 
 // docs/formats/peer.md, "Services between brokers".
 void encode(const QuorumView& view, std::vector<std::byte>& out) {
@@ -26,9 +27,11 @@ void encode(const QuorumView& view, std::vector<std::byte>& out) {
   }
 }
 
-// Returns false if the payload is malformed.
-bool decode(ByteView payload, QuorumView& view) {
-  ByteReader reader(payload);
+// Returns an empty view if the response is malformed.
+QuorumView decode(const peer::RpcResponse& response) {
+  ByteReader reader(response.payload);
+  QuorumView view;
+  view.leader = response.from;
   view.term = Term(reader.number<std::uint64_t>());
   view.committed = Index(reader.number<std::uint64_t>());
   const std::uint32_t members = reader.count(29);
@@ -41,47 +44,14 @@ bool decode(ByteView payload, QuorumView& view) {
     member.silent_ms = reader.number<std::int64_t>();
     view.members.push_back(member);
   }
-  return reader.at_end();
+  return reader.at_end() ? view : QuorumView{};
 }
 
-}  // namespace
-
-void QuorumStatus::enqueue(QuorumCall& call) {
-  const Nanos now = context_.env().clock.now();
-  call.tag = ++last_tag_;
-  call.deadline = now + kQuorumTimeout;
-  if (advance(call, now)) return context_.router().reply(call);
-  waiting_.push_back(call);
-}
-
-std::uint32_t QuorumStatus::do_work(Nanos now) {
-  return reply_to_finished(context_.router(), waiting_, [&](QuorumCall& call) { return advance(call, now); });
-}
-
-// Returns true when the call is finished.
-bool QuorumStatus::advance(QuorumCall& call, Nanos now) {
-  if (call.view.leader != NodeId(0)) return true;
-  replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-  if (group.leading()) {
-    call.view = look();
-    return true;
-  }
-  if (now >= call.deadline || context_.shutting_down()) return true;
-  const NodeId leader = group.leader();
-  if (now < call.ask_again_at || leader == NodeId(0) || leader == context_.options().node) return false;
-  static_cast<void>(group.send_service(leader, {.kind = kServiceQuorumRequest, .tag = call.tag}, {}));
-  call.ask_again_at = now + kQuorumAskAgainAfter;
-  return false;
-}
-
-QuorumView QuorumStatus::look() const {
-  const raft::Core& core = context_.group(RaftGroupId(0))->core();
+QuorumView quorum_of(CoreContext& context, const raft::Core& core) {
   const raft::Configuration& members = core.configuration();
-  const Nanos now = context_.env().clock.now();
-  QuorumView view{.leader = context_.options().node,
-                  .term = core.term(),
-                  .committed = core.commit_index(),
-                  .members = {}};
+  const Nanos now = context.env().clock.now();
+  QuorumView view{
+      .leader = context.options().node, .term = core.term(), .committed = core.commit_index(), .members = {}};
   const auto add = [&](NodeId node, Index received, std::int64_t silent_ms) {
     view.members.push_back({.node = node,
                             .is_voter = members.is_voter(node),
@@ -95,21 +65,21 @@ QuorumView QuorumStatus::look() const {
   return view;
 }
 
-void QuorumStatus::on_service(NodeId from, peer::Service service, ByteView payload) {
-  if (service.kind == kServiceQuorumRequest) {
-    replica::RaftGroup& group = *context_.group(RaftGroupId(0));
-    if (!group.leading()) return;  // the sender retries with the new leader
-    std::vector<std::byte> answer;
-    encode(look(), answer);
-    static_cast<void>(group.send_service(from, {.kind = kServiceQuorum, .tag = service.tag}, answer));
-    return;
-  }
-  QuorumView view;
-  if (!decode(payload, view)) return;
-  view.leader = from;
-  waiting_.for_each([&](QuorumCall& call) {
-    if (call.tag == service.tag) call.view = view;
-  });
+}  // namespace
+
+void request_quorum(peer::Rpc& rpc, std::function<void(const QuorumView&)> done) {
+  rpc.call({.group = RaftGroupId(0)}, kDescribeQuorum, {},
+           [next = std::move(done)](std::optional<peer::RpcResponse> response) {
+             next(response ? decode(*response) : QuorumView{});
+           });
+}
+
+void report_quorum(CoreContext& context, peer::Rpc& rpc, const replica::RaftGroup& group,
+                   const peer::RpcCaller& caller) {
+  if (!group.leading()) return;  // the caller resends to the next leader
+  std::vector<std::byte> response;
+  encode(quorum_of(context, group.core()), response);
+  rpc.respond(caller, response);
 }
 
 }  // namespace esc::broker

@@ -9,14 +9,14 @@ namespace {
 
 // Uses the leader's report. Without a report, every reachable node counts as in sync.
 bool is_in_sync(const ClusterView& cluster, RaftGroupId group, const NodeView& node) {
-  const std::vector<NodeId>& known = cluster.in_sync(group);
+  const std::vector<NodeId>& known = cluster.group(group).in_sync;
   return !node.gone && (known.empty() || std::ranges::find(known, node.record.node) != known.end());
 }
 
 Replicas list(const ClusterView& cluster, RaftGroupId group, std::span<std::int32_t> room) {
   const std::vector<NodeView>& nodes = cluster.nodes();
   const auto all = room.first(nodes.size());
-  std::ranges::transform(cluster.leader_preference(group), all.begin(), to_wire);
+  std::ranges::transform(cluster.replicas(group), all.begin(), to_wire);
   std::size_t in_sync = 0;
   std::size_t offline = 0;
   for (std::size_t i = 0; i < nodes.size(); ++i) {

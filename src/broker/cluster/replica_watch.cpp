@@ -17,7 +17,7 @@ constexpr Nanos kInSyncBehindMax = 10 * kSecond;
 void ReplicaWatch::do_work(Nanos now) {
   if (now < next_) return;
   next_ = now + kInterval;
-  for (replica::RaftGroup* const group : context_.local_groups()) {
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
     Watched& watched = groups_[group->id().value()];
     measure(*group, watched, now);
     look(*group, watched, now);
@@ -54,7 +54,7 @@ std::optional<Nanos> ReplicaWatch::behind(RaftGroupId group, NodeId member, Nano
   return found == lags.end() ? std::nullopt : std::optional(found->second.behind(now));
 }
 
-void ReplicaWatch::look(replica::RaftGroup& group, Watched& watched, Nanos now) {
+void ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos now) {
   seen_.clear();
   if (group.leading()) {
     seen_.push_back(context_.options().node);
@@ -68,26 +68,23 @@ void ReplicaWatch::look(replica::RaftGroup& group, Watched& watched, Nanos now) 
     seen_.assign(heard.begin(), heard.end());
   }
   const bool changed = seen_ != watched.told;
-  if (group.leading() && (changed || now >= watched.report_again) && notify_members(group))
+  if (group.leading() && (changed || now >= watched.report_again)) {
+    notify_members(group);
     watched.report_again = now + kReportAgain;
+  }
   if (!changed) return;
   watched.told = seen_;
   notify_every_core(context_.router(), [id = group.id(), nodes = seen_](CoreContext& target) {
-    target.cluster().set_in_sync(id, nodes);
+    target.router().group_table().set_in_sync(id, nodes);
   });
 }
 
-// Returns false if a send failed because an earlier message is still queued.
-bool ReplicaWatch::notify_members(replica::RaftGroup& group) {
+void ReplicaWatch::notify_members(const replica::RaftGroup& group) {
   payload_.clear();
   encode_in_sync(seen_, payload_);
   const peer::Service service{.kind = kServiceInSync, .tag = group.term().value()};
-  bool all = true;
-  for (const raft::Progress& peer : group.core().peers()) {
-    const bool sent = !group.linked(peer.node) || group.send_service(peer.node, service, payload_);
-    all = all && sent;
-  }
-  return all;
+  for (const raft::Progress& peer : group.core().peers())
+    rpc_.notify({group.id(), peer.node}, service, payload_);
 }
 
 }  // namespace esc::broker

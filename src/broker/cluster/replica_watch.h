@@ -14,6 +14,7 @@
 
 #include "disk_watch.h"
 #include "esc/broker/core_context.h"
+#include "esc/peer/rpc.h"
 #include "follower_lag.h"
 #include "in_sync_message.h"
 
@@ -26,8 +27,8 @@ class ReplicaWatch {
   // because of a reconnect or a dropped message.
   static constexpr Nanos kReportAgain = 500 * kMillisecond;
 
-  explicit ReplicaWatch(CoreContext& context)
-      : context_(context), groups_(context.options().groups_capacity()) {}
+  ReplicaWatch(CoreContext& context, peer::Rpc& rpc)
+      : context_(context), rpc_(rpc), groups_(context.options().groups_capacity()) {}
   void do_work(Nanos now);
   void on_in_sync(RaftGroupId group, NodeId from, std::uint64_t term, ByteView payload) {
     groups_[group.value()].heard.take(from, term, payload);
@@ -47,11 +48,12 @@ class ReplicaWatch {
     DiskWatch disk;
   };
 
-  void look(replica::RaftGroup& group, Watched& watched, Nanos now);
+  void look(const replica::RaftGroup& group, Watched& watched, Nanos now);
   void measure(const replica::RaftGroup& group, Watched& watched, Nanos now) const;
-  [[nodiscard]] bool notify_members(replica::RaftGroup& group);
+  void notify_members(const replica::RaftGroup& group);
 
   CoreContext& context_;
+  peer::Rpc& rpc_;
   std::vector<Watched> groups_;
   std::vector<NodeId> seen_;        // reused scratch space
   std::vector<std::byte> payload_;  // reused scratch space

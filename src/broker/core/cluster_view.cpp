@@ -66,7 +66,6 @@ bool ClusterView::takes_access_settings() {
 
 void ClusterView::raise_group_count(std::uint32_t groups) {
   groups_.resize(groups);
-  in_sync_.resize(groups);
   order_leaders();
 }
 
@@ -78,9 +77,8 @@ void ClusterView::order_leaders() {
   }
   const auto staying = static_cast<std::size_t>(
       std::ranges::count_if(nodes_, [](const NodeView& node) { return !node.record.leaving; }));
-  leader_preferences_.assign(groups_.size(), all);
   for (std::uint32_t id = 0; id < groups_.size(); ++id) {
-    std::vector<NodeId>& order = leader_preferences_[id];
+    std::vector<NodeId> order = all;
     if (const replica::LeaderPreference* chosen = find_leader_preference(RaftGroupId(id))) {
       const auto place = [chosen](NodeId node) { return std::ranges::find(chosen->nodes, node); };
       std::ranges::stable_sort(order, {}, place);
@@ -88,6 +86,7 @@ void ClusterView::order_leaders() {
       const auto turn = static_cast<std::ptrdiff_t>(id % staying);
       std::rotate(order.begin(), order.begin() + turn, order.begin() + static_cast<std::ptrdiff_t>(staying));
     }
+    groups_.set_replicas(RaftGroupId(id), std::move(order));
   }
 }
 

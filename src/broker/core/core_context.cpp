@@ -27,24 +27,25 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
       router_(router),
       file_options_(options),
       options_(options),
-      cluster_(options.topic_defaults, options.groups, known_nodes(options), options.node),
-      groups_(options.groups_capacity(), nullptr),
+      cluster_(options.topic_defaults, router.group_table(), known_nodes(options), options.node),
       knows_clients_(std::ranges::any_of(options.listener_rules,
                                          [](const ListenerRules& rules) {
                                            return rules.requires_authentication || rules.takes_certificates;
                                          })),
       started_at_(env.clock.now()) {
+  cluster_.raise_group_count(options.groups);
   cluster_.set_current(options.nodes.size() <= 1);
 }
 
 void CoreContext::add_group(replica::RaftGroup& group) {
-  groups_[group.id().value()] = &group;
+  router_.add_replica(group.id(), group);
   local_groups_.push_back(&group);
   if (group.id() != RaftGroupId(0)) group.set_catalog_current(cluster_.current());
 }
 
 void CoreContext::raise_group_count(replica::RaftGroupCount count) {
-  ESC_ASSERT(count.groups <= groups_.size() && count.groups - count.later == options_.first_groups());
+  ESC_ASSERT(count.groups <= file_options_.groups_capacity() &&
+             count.groups - count.later == options_.first_groups());
   options_.groups = count.groups;
   options_.later_groups = count.later;
   cluster_.raise_group_count(count.groups);
@@ -68,8 +69,7 @@ bool CoreContext::is_secured() const {
 bool CoreContext::adopt_settings() {
   const obs::LogLevel log_level = options_.log_level;
   take_settings(file_options_, cluster_.catalog(), options_);
-  if (group(RaftGroupId(0)) != nullptr)
-    log_settings(log_, file_options_, cluster_.catalog(), reported_settings_);
+  if (is_controller_core()) log_settings(log_, file_options_, cluster_.catalog(), reported_settings_);
   if (options_.log_level != log_level) log_.set_level(options_.log_level);
   return cluster_.set_defaults(options_.topic_defaults);
 }

@@ -6,7 +6,7 @@
 //   Scatter             holds the items and parts, and is the base of a handler's state
 //   scatter_partitions  builds that state if the response has the same structure as the request
 //
-// An Item must have the members `RaftGroupId group`, `wire::ErrorCode code` and `Item* next`.
+// An Item must have the members of PartitionItem, and `Item* next`.
 //
 // Threading: the core of an item's Raft group owns the item until it replies to the part (see Call). Memory:
 // from the RequestMemory that is passed to prepare().
@@ -77,9 +77,35 @@ void resume_handler(void* context) {
   step(*request.broker, request);
 }
 
+struct PartitionItem {
+  PartitionId partition;
+  RaftGroupId group;
+  replica::RaftGroup* replica = nullptr;  // only the target core may use it
+  wire::ErrorCode code = wire::ErrorCode::none;
+};
+
+// Sets the item's replica, or fails the item if this core has none.
+template <class Item>
+bool resolve_item(const Router& router, Item& item) {
+  item.replica = router.replica_of(item.group);
+  if (item.replica == nullptr) item.code = wire::ErrorCode::not_leader_or_follower;
+  return item.replica != nullptr;
+}
+
 template <class T, class Owner = CoreContext>
 struct Part : Call {
   using Item = T;
+
+  // Removes the items that have no replica on this core (see call.h).
+  [[nodiscard]] bool resolve(const Router& router) {
+    for (Item** link = &first; *link != nullptr;) {
+      if (resolve_item(router, **link))
+        link = &(*link)->next;
+      else
+        *link = (*link)->next;
+    }
+    return has_items();
+  }
 
   Owner* owner = nullptr;  // the component that runs the part on the target core
   Item* first = nullptr;

@@ -2,10 +2,10 @@
 
 namespace esc::broker {
 
-wire::ErrorCode failed_read(CoreContext& context, RaftGroupId group_id, PartitionId partition_id, Errc code) {
+wire::ErrorCode failed_read(CoreContext& context, replica::RaftGroup& group, PartitionId partition,
+                            Errc code) {
   if (code == Errc::out_of_range || code == Errc::not_found) return wire::ErrorCode::offset_out_of_range;
-  replica::RaftGroup& group = *context.group(group_id);
-  const replica::PartitionReader reader = group.reader(partition_id);
+  const replica::PartitionReader reader = group.reader(partition);
   const std::string_view detail = reader.exists() ? reader.last_error() : std::string_view("");
   context.log().error("segment_read_failed",
                       {{"cause", code},

@@ -11,7 +11,7 @@ namespace esc::broker {
 // Corruption is also reported to the Raft group, which then resynchronizes the replica from its peers.
 //
 // Call this function on the Raft group's core. The call is safe even if the partition has been deleted.
-[[nodiscard]] wire::ErrorCode failed_read(CoreContext& context, RaftGroupId group, PartitionId partition,
-                                          Errc code);
+[[nodiscard]] wire::ErrorCode failed_read(CoreContext& context, replica::RaftGroup& group,
+                                          PartitionId partition, Errc code);
 
 }  // namespace esc::broker

@@ -22,9 +22,9 @@ void read_from(FetchCall& call, FetchItem* first);
 bool begin_searches(FetchCall& call);
 
 // Lists the aborted transactions that overlap the records read. Drops the records if that is not possible.
-void list_aborted(CoreContext& context, FetchCall& call, FetchItem& item) {
+void list_aborted(FetchCall& call, FetchItem& item) {
   if (item.records.empty()) return;
-  const replica::PartitionReader reader = reader_of(context, item);
+  const replica::PartitionReader reader = reader_of(item);
   const auto aborted = reader.exists() ? reader.aborted_in(item.records) : std::nullopt;
   if (!aborted) item.records = {};
   if (!aborted || aborted->empty()) return;
@@ -41,7 +41,7 @@ void on_item_read(replica::PartitionRead& op, Errc code) {
   FetchCall& call = *read.call;
   FetchItem& item = *read.item;
   read.item = nullptr;
-  if (code != Errc::ok) item.code = failed_read(call.owner->context(), item.group, item.partition, code);
+  if (code != Errc::ok) item.code = failed_read(call.owner->context(), *item.replica, item.partition, code);
   item.records = op.bytes;
   item.first_batch_bytes = op.first_batch_bytes;
   --call.reading;
@@ -57,7 +57,7 @@ bool start_read(FetchCall& call) {
   item.aborted = {};
   item.first_batch_bytes = 0;
   if (inspect_item(call.owner->context(), call, item, 1) == 0) return true;
-  const replica::PartitionReader reader = reader_of(call.owner->context(), item);
+  const replica::PartitionReader reader = reader_of(item);
   const ByteSpan left = call.buffer.subspan(call.taken);
   const Offset from = std::max(item.offset, item.skip_to);
   if (left.size() < kReadBytesMin && call.taken > 0 && !reader.in_memory(from)) {
@@ -108,7 +108,7 @@ void end_read(FetchCall& call) {
   // This runs even if the buffer was too small, because the response is sent as is if another core has
   // records.
   for (; first != nullptr; first = first->next) {
-    if (call.reader == replica::Readers::of_committed) list_aborted(call.owner->context(), call, *first);
+    if (call.reader == replica::Readers::of_committed) list_aborted(call, *first);
     if (call.bytes_needed == 0) call.bytes_read += first->records.size();
   }
   call.owner->context().router().reply(call);
@@ -168,7 +168,7 @@ BatchScan scan_batches(const replica::PartitionReader& reader, const FetchCall& 
 void choose_search(FetchCall& call, FetchItem* item) {
   for (; item != nullptr; item = item->next) {
     if (item->records.empty() || item->skip_to >= Offset(0)) continue;
-    const replica::PartitionReader reader = reader_of(call.owner->context(), *item);
+    const replica::PartitionReader reader = reader_of(*item);
     if (!reader.exists()) continue;
     const BatchScan scan = scan_batches(reader, call, *item, item->records);
     if (scan.found || scan.next >= item->until) continue;
@@ -187,7 +187,7 @@ void free_scratch(FetchCall& call) {
 // when the search for this item is finished.
 bool take_searched(FetchCall& call, ByteView bytes, std::uint32_t needed) {
   FetchItem& item = *call.cursor;
-  const replica::PartitionReader reader = reader_of(call.owner->context(), item);
+  const replica::PartitionReader reader = reader_of(item);
   if (!reader.exists()) return false;
   if (bytes.empty() && needed > call.scratch.size()) {
     free_scratch(call);
@@ -218,7 +218,7 @@ void on_search_read(replica::PartitionRead& op, Errc code) {
 void search_on(FetchCall& call) {
   while (call.cursor != nullptr && !call.scratch.empty() && call.bytes_searched < kFetchSearchBytesMax) {
     FetchItem& item = *call.cursor;
-    const replica::PartitionReader reader = reader_of(call.owner->context(), item);
+    const replica::PartitionReader reader = reader_of(item);
     replica::PartitionRead& op = call.reads.front().op;
     op.offset = call.search_from;
     op.until = item.until;
@@ -249,12 +249,11 @@ bool begin_searches(FetchCall& call) {
 std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchItem& item,
                            std::uint64_t limit) {
   context.metrics().fetch_inspections.add();
-  const replica::PartitionReader reader = reader_of(context, item);
-  item.code = check_reader(*context.group(item.group), reader.exists(), item.leader_epoch);
-  if (item.code != wire::ErrorCode::none) {
-    item.high_watermark = item.last_stable = item.log_start = Offset(-1);
-    return 0;
-  }
+  item.high_watermark = item.last_stable = item.log_start = Offset(-1);
+  if (item.replica == nullptr) return 0;
+  const replica::PartitionReader reader = reader_of(item);
+  item.code = check_reader(*item.replica, reader.exists(), item.leader_epoch);
+  if (item.code != wire::ErrorCode::none) return 0;
   const replica::PartitionBounds bounds = reader.bounds();
   item.high_watermark = bounds.high_watermark;
   const bool is_injected = context.options().injected_bug == InjectedBug::stable_is_high_watermark;

@@ -34,6 +34,7 @@ struct FetchPosition {
 struct FetchItem : FetchPosition {
   [[nodiscard]] const FetchPosition& position() const { return *this; }
 
+  replica::RaftGroup* replica = nullptr;  // only the owner may use it
   std::uint32_t slot = kNoSlot;
   wire::ErrorCode code = wire::ErrorCode::none;
   // True if the first step found no records and the partition did not change during the wait. The second step
@@ -70,6 +71,12 @@ inline constexpr std::size_t kFetchReadsMax = 8;  // concurrent file reads per c
 inline constexpr std::uint64_t kFetchSearchBytesMax = 64 * kMiB;
 
 struct FetchCall : Part<FetchItem, Fetches>, ListNode<FetchCall> {
+  // Keeps the items without a replica, because the wait and the session must see their error.
+  [[nodiscard]] bool resolve(const Router& router) {
+    for (FetchItem* item = first; item != nullptr; item = item->next) resolve_item(router, *item);
+    return true;
+  }
+
   Request* request = nullptr;
   std::span<replica::FetchWaiter> waiters;  // one per item of this call; empty with a session
   CoreWatch* watch = nullptr;               // the session's waiters, or null without a session
@@ -139,8 +146,8 @@ class Fetches {
   IntrusiveList<FetchCall> ended_;
 };
 
-[[nodiscard]] inline replica::PartitionReader reader_of(CoreContext& context, const FetchItem& item) {
-  return context.group(item.group)->reader(item.partition);
+[[nodiscard]] inline replica::PartitionReader reader_of(const FetchItem& item) {
+  return item.replica->reader(item.partition);
 }
 // Fills in the item's offsets and error. Returns the bytes that a read would find, up to `limit`.
 std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchItem& item, std::uint64_t limit);

@@ -300,8 +300,9 @@ bool FetchSessions::make_room(const FetchSession& session, std::size_t bytes) {
 
 bool FetchSessions::revalidate(FetchSession& session, replica::Readers reader) {
   const ClusterView& cluster = context_.cluster();
-  const FetchSession::Conditions current{cluster.topics_version(), cluster.authorization_changed_at(),
-                                         reader};
+  const FetchSession::Conditions current{cluster.topics_version(),
+                                         context_.router().group_table().cores_version(),
+                                         cluster.authorization_changed_at(), reader};
   if (session.conditions() == current) return false;
   close_watch(session);
   session.restart(current, context_.router().cores());

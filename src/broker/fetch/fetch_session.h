@@ -53,6 +53,7 @@ class FetchSession : public ListNode<FetchSession> {
   // pending.
   struct Conditions {
     std::uint64_t topics_version = 0;  // never 0 in a ClusterView
+    std::uint64_t cores_version = 0;
     Index authorization_changed_at{0};
     replica::Readers reader = replica::Readers::of_uncommitted;
     bool operator==(const Conditions&) const = default;

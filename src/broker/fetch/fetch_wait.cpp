@@ -25,7 +25,7 @@ void count_notified(FetchCall& call, std::uint64_t bytes, Errc code) {
 
 // --- without a session ---
 
-void register_waiters(CoreContext& context, FetchCall& call) {
+void register_waiters(FetchCall& call) {
   auto waiter = call.waiters.begin();
   for (const FetchItem* item = call.first; item != nullptr; item = item->next, ++waiter) {
     waiter->context = &call;
@@ -34,7 +34,7 @@ void register_waiters(CoreContext& context, FetchCall& call) {
       self.notified = true;
       count_notified(*static_cast<FetchCall*>(self.context), bytes, code);
     };
-    reader_of(context, *item).add_waiter(*waiter);
+    reader_of(*item).add_waiter(*waiter);
   }
 }
 
@@ -70,7 +70,7 @@ void watch_item(CoreContext& context, const FetchCall& call, const FetchItem& it
   if (context.options().injected_bug == InjectedBug::session_misses_change &&
       &waiter == call.watch->waiters.data())
     return;
-  if (item.code == wire::ErrorCode::none && !waiter.linked()) reader_of(context, item).add_waiter(waiter);
+  if (item.code == wire::ErrorCode::none && !waiter.linked()) reader_of(item).add_waiter(waiter);
 }
 
 // Registers the call's items, and counts the other partitions that have changed since the last call.
@@ -90,6 +90,7 @@ void begin_watching(CoreContext& context, FetchCall& call) {
     }
     FetchItem item;
     static_cast<FetchPosition&>(item) = waiter.position;
+    resolve_item(context.router(), item);
     count_ready(context, call, item);
     watch_item(context, call, item, waiter);
     link = &waiter.next_changed;
@@ -137,7 +138,7 @@ void Fetches::wait_for_records(FetchCall& call) {
   if (call.any_error || call.hurried || call.bytes_ready >= call.bytes_wanted)
     return reply_to_wait(context_.router(), call);
   call.parked = call.has_waited = true;
-  if (call.watch == nullptr) register_waiters(context_, call);
+  if (call.watch == nullptr) register_waiters(call);
 }
 
 void Fetches::stop_waiting(EndWaitCall& end) {

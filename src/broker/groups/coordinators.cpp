@@ -19,6 +19,7 @@ std::optional<coord::TopicInfo> info_or_nothing(const replica::Topic* topic) {
 }
 
 void finish_coordinator_call(Broker& origin, CoordinatorCall& call) {
+  if (call.replica == nullptr) call.answer.code = wire::ErrorCode::not_coordinator;
   call.finish(origin);
 }
 
@@ -52,8 +53,11 @@ bool KnownTopics::shows(const coord::Viewer& viewer, std::string_view topic) con
   return true;
 }
 
-Coordinators::Coordinators(CoreContext& context)
-    : context_(context), topics_(context), machines_(context.options().groups_capacity()) {}
+Coordinators::Coordinators(CoreContext& context, peer::Rpc& rpc)
+    : context_(context),
+      topics_(context),
+      machines_(context.options().groups_capacity()),
+      forwarded_reads_(context, rpc, *this) {}
 
 bool is_current(const ClusterView& cluster, std::string_view topic, const coord::TopicOffsets& offsets) {
   const TopicView* view = cluster.find(topic);
@@ -81,7 +85,6 @@ Coordinators::Machine& Coordinators::machine(RaftGroupId group) {
   auto& slot = machines_[group.value()];
   if (slot == nullptr) {
     slot = std::make_unique<Machine>();
-    slot->group = group;
     coord::Options options = context_.options().groups_options;
     options.own_consumer_times = [this](std::string_view name) {
       return consumer_times(context_.options(), context_.cluster().catalog(), name);
@@ -92,7 +95,7 @@ Coordinators::Machine& Coordinators::machine(RaftGroupId group) {
 }
 
 void Coordinators::follow(Machine& machine) {
-  const replica::RaftGroup* group = context_.group(machine.group);
+  const replica::RaftGroup* group = machine.replica;
   const bool leads = group != nullptr && group->leading() && !context_.shutting_down();
   const Term term = leads ? group->term() : Term(0);
   if (term == machine.term) return;
@@ -102,8 +105,8 @@ void Coordinators::follow(Machine& machine) {
 }
 
 wire::ErrorCode Coordinators::check(RaftGroupId id) {
-  const replica::RaftGroup* group = context_.group(id);
   Machine& here = machine(id);
+  const replica::RaftGroup* group = here.replica;
   follow(here);
   if (here.term != Term(0)) return wire::ErrorCode::none;
   // A new leader may not have applied all earlier entries until its own first entry is committed.
@@ -128,10 +131,10 @@ void Coordinators::finish(CoordinatorCall& call) {
 }
 
 std::uint32_t Coordinators::flush(Machine& machine) {
-  replica::RaftGroup* const group = context_.group(machine.group);
   std::uint32_t work = 0;
   while (const std::vector<std::byte>* command = machine.coordinator->proposal()) {
-    const auto index = group->append_command(logfmt::EntryKind::coordinator, PartitionId(0), *command);
+    const auto index =
+        machine.replica->append_command(logfmt::EntryKind::coordinator, PartitionId(0), *command);
     if (index) {
       machine.coordinator->proposed(*index);
     } else if (index.error() == Errc::too_large) {
@@ -225,7 +228,7 @@ void Coordinators::forget_topics(Machine& machine) const {
 
 void Coordinators::begin_shutdown() {
   for (const auto& slot : machines_) {
-    if (slot == nullptr || context_.group(slot->group) == nullptr) continue;
+    if (slot == nullptr || slot->replica == nullptr) continue;
     follow(*slot);  // the broker is shutting down: leadership ends here
     flush(*slot);
   }

@@ -28,7 +28,7 @@ inline constexpr FeatureLevel kConsumerGroupsSince{2};
 
 // A request, or part of one, for one coordinator. These calls are allocated on the heap instead of in the
 // fixed-size request pool, because they can wait for a long time and there are few of them.
-struct CoordinatorCall : Call, RouterOwned, ListNode<CoordinatorCall> {
+struct CoordinatorCall : RaftGroupCall, RouterOwned, ListNode<CoordinatorCall> {
   // Starts the work. It runs on the leader node, on the core that owns the Raft group. An implementation must
   // either call Coordinators::finish() or pass token() to the coordinator, whose response then completes the
   // call.
@@ -51,7 +51,6 @@ struct CoordinatorCall : Call, RouterOwned, ListNode<CoordinatorCall> {
 
   Request* request = nullptr;
   Coordinators* owner = nullptr;  // the instance on the Raft group's core
-  RaftGroupId group;
   coord::Response answer;
 };
 
@@ -82,7 +81,9 @@ class KnownTopics final : public coord::Topics {
 
 class Coordinators {
  public:
-  explicit Coordinators(CoreContext& context);
+  Coordinators(CoreContext& context, peer::Rpc& rpc);
+
+  void on_group_added(replica::RaftGroup& group) { machine(group.id()).replica = &group; }
 
   // Returns the Raft group that stores a consumer group. The mapping is the same on all nodes and never
   // changes.
@@ -119,8 +120,8 @@ class Coordinators {
 
  private:
   struct Machine {
-    RaftGroupId group;
-    Term term;  // the term in which this node leads, or 0 if it is not the leader
+    replica::RaftGroup* replica = nullptr;  // null while the replica replays its WAL
+    Term term;                              // the term in which this node leads, or 0 if it is not the leader
     std::unique_ptr<coord::Coordinator> coordinator;
   };
   [[nodiscard]] Machine& machine(RaftGroupId group);
@@ -134,7 +135,7 @@ class Coordinators {
   KnownTopics topics_;
   // Indexed by Raft group id. An element is null until this core first uses that Raft group.
   std::vector<std::unique_ptr<Machine>> machines_;
-  ForwardedReads forwarded_reads_{context_, *this};
+  ForwardedReads forwarded_reads_;
   IntrusiveList<CoordinatorCall> beginning_;
   IntrusiveList<CoordinatorCall> finishing_;
   Nanos next_topic_check_ = 0;

@@ -8,11 +8,12 @@
 #pragma once
 
 #include <list>
-#include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "esc/broker/core_context.h"
+#include "esc/peer/rpc.h"
 
 namespace esc::broker {
 
@@ -36,12 +37,13 @@ class ForwardedReads {
   // broker.
   static constexpr Nanos kTimeout = kSecond;
 
-  ForwardedReads(CoreContext& context, Coordinators& coordinators)
-      : context_(context), coordinators_(coordinators) {}
+  ForwardedReads(CoreContext& context, peer::Rpc& rpc, Coordinators& coordinators)
+      : context_(context), rpc_(rpc), coordinators_(coordinators) {}
 
   // Takes over a call that this node cannot coordinate. Returns false if the call cannot be forwarded.
   [[nodiscard]] bool forward(CoordinatorCall& call);
-  void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload);
+  // Handles kServiceOffsetRead.
+  void on_request(replica::RaftGroup& group, const peer::RpcCaller& caller, ByteView payload);
   std::uint32_t do_work(Nanos now);
 
  private:
@@ -50,36 +52,33 @@ class ForwardedReads {
     Index index{0};
     static void describe(auto& fields, auto& self) { fields(self.code, self.index); }
   };
-  // A read that this node has forwarded for one of its clients.
+  // A read of a local client that waits until the local replica has reached the coordinator's index.
   struct Read {
     CoordinatorCall* call = nullptr;
-    std::vector<std::byte> request;
     Nanos deadline = 0;
-    Nanos send_at = 0;
-    std::optional<Response> response{};
+    Response response;
   };
   // A read that another node has forwarded to this coordinator. The read waits until this node has confirmed
   // that it is still the leader.
   struct Confirmation {
     replica::RaftGroup* group = nullptr;
-    NodeId from;
-    std::uint64_t tag = 0;
+    peer::RpcCaller caller;
     wire::ErrorCode code = wire::ErrorCode::none;
     std::optional<Errc> outcome;
     replica::CommitWaiter waiter;
   };
 
-  void confirm(RaftGroupId group, NodeId from, std::uint64_t tag, const OffsetReader& reader);
-  // Advances a read that this node has forwarded. Returns true when the read is finished.
-  [[nodiscard]] bool advance(std::uint64_t tag, Read& read, Nanos now);
-  // Sends the result of the leadership check to the forwarding node. Returns true when nothing remains to do.
-  [[nodiscard]] static bool respond(const Confirmation& confirmation);
+  void on_response(Read read, const std::optional<peer::RpcResponse>& response);
+  // Returns true when the read is finished.
+  [[nodiscard]] bool advance(const Read& read, Nanos now);
+  // Sends the result of the leadership check to the forwarding node. Returns false while there is none.
+  [[nodiscard]] bool respond(const Confirmation& confirmation);
 
   CoreContext& context_;
+  peer::Rpc& rpc_;
   Coordinators& coordinators_;
-  std::map<std::uint64_t, Read> reads_;  // by tag
+  std::vector<Read> reads_;
   std::list<Confirmation> confirmations_;
-  std::uint64_t last_tag_ = 0;
 };
 
 }  // namespace esc::broker

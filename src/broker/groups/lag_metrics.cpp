@@ -38,10 +38,9 @@ void LagMetrics::collect() {
   asked_.clear();
   for (auto& [key, series] : series_) series.known = false;
   std::int64_t left_out = 0;
-  for (std::uint32_t id = 0; id < context_.options().first_groups(); ++id) {
-    const replica::RaftGroup* const raft_group = context_.group(RaftGroupId(id));
-    if (raft_group == nullptr || !raft_group->leading()) continue;
-    for (const auto& [group, stored] : coordinators_.of(RaftGroupId(id)).state().groups()) {
+  for (const replica::RaftGroup* const raft_group : context_.local_groups()) {
+    if (!raft_group->leading()) continue;
+    for (const auto& [group, stored] : coordinators_.of(raft_group->id()).state().groups()) {
       for (LagItem& item : lag_items(context_, stored)) {
         Series* const series = series_of(group, item.topic, item.index);
         if (series == nullptr) {

@@ -61,7 +61,7 @@ void LagSurvey::on_read(replica::PartitionRead& read, Errc code) {
 
 bool LagSurvey::read_batch(CorePart& part, std::size_t bytes) {
   const LagItem& item = *part.cursor;
-  const replica::PartitionReader reader = part.owner->group(item.group)->reader(item.partition);
+  const replica::PartitionReader reader = item.replica->reader(item.partition);
   if (!reader.exists()) return true;
   part.read.offset = std::max(Offset(item.committed.offset), item.log_start);
   part.read.until = part.read.offset.next();
@@ -73,7 +73,7 @@ bool LagSurvey::read_batch(CorePart& part, std::size_t bytes) {
 
 // Measures one item. Returns false if it has started an asynchronous read.
 bool LagSurvey::look_at(CorePart& part, LagItem& item) {
-  const replica::PartitionReader reader = part.owner->group(item.group)->reader(item.partition);
+  const replica::PartitionReader reader = item.replica->reader(item.partition);
   if (!reader.exists()) {
     item.code = wire::ErrorCode::unknown_topic_or_partition;
     return true;

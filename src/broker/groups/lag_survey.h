@@ -21,16 +21,13 @@
 namespace esc::broker {
 
 // One partition of a consumer group, with its measured lag.
-struct LagItem {
+struct LagItem : PartitionItem {
   std::string topic;
   std::int32_t index = 0;
   // If the consumer group has committed no offset for the partition, the offset is -1 and the lag counts from
   // the log start offset.
   coord::CommittedOffset committed;
   // The results. A value of -1 means unknown.
-  PartitionId partition;
-  RaftGroupId group;
-  wire::ErrorCode code = wire::ErrorCode::none;
   Offset log_start{-1};
   Offset log_end{-1};
   std::int64_t lag_events = -1;

@@ -43,10 +43,10 @@ void on_committed(replica::CommitWaiter& waiter, Errc code) {
   if (code != Errc::ok) {
     // Other nodes may still commit these batches, so the outcome is unknown. Fail only this Raft group's
     // items, because the client must not resend batches that another Raft group has committed.
-    const RaftGroupId group = static_cast<GroupCommit&>(waiter).group;
+    const replica::RaftGroup* const group = static_cast<GroupCommit&>(waiter).replica;
     for (ProduceItem* item = call.first; item != nullptr; item = item->next) {
       const bool open = item->code == wire::ErrorCode::none || item->rejected_by_sequence();
-      if (item->group == group && open) item->code = wire::ErrorCode::not_leader_or_follower;
+      if (item->replica == group && open) item->code = wire::ErrorCode::not_leader_or_follower;
     }
   }
   if (--call.uncommitted == 0) call.owner->conclude(call);
@@ -55,9 +55,9 @@ void on_committed(replica::CommitWaiter& waiter, Errc code) {
 // Returns the call's waiter for the item's Raft group, and adds one if there is none.
 GroupCommit& commit_of(ProduceCall& call, ProduceItem& item) {
   for (GroupCommit* commit = call.commits; commit != nullptr; commit = commit->next) {
-    if (commit->group == item.group) return *commit;
+    if (commit->replica == item.replica) return *commit;
   }
-  item.commit.group = item.group;
+  item.commit.replica = item.replica;
   item.commit.context = &call;
   item.commit.done = &on_committed;
   item.commit.next = std::exchange(call.commits, &item.commit);
@@ -71,7 +71,7 @@ void await_commits(CoreContext& context, ProduceCall& call) {
     if (commit->index == Index(0) || context.options().injected_bug == InjectedBug::produce_without_commit)
       continue;
     ++call.uncommitted;
-    context.group(commit->group)->wait_committed(*commit);
+    commit->replica->wait_committed(*commit);
   }
   if (--call.uncommitted == 0) call.owner->conclude(call);
 }
@@ -116,9 +116,8 @@ bool has_standing(CoreContext& context, ProduceItem& item, bool in_time) {
   TransactionalItem& transaction = *item.transaction;
   if (transaction.branch == Index(0) || context.options().injected_bug == InjectedBug::join_not_awaited)
     return true;
-  const auto branch_status = context.group(item.group)
-                                 ->participant()
-                                 .branch_status(transaction.writer.owner.producer, transaction.branch);
+  const auto branch_status =
+      item.replica->participant().branch_status(transaction.writer.owner.producer, transaction.branch);
   if (!branch_status && in_time) return false;
   transaction.branch = Index(0);
   item.code = branch_status.value_or(wire::ErrorCode::request_timed_out);
@@ -130,7 +129,7 @@ bool has_standing(CoreContext& context, ProduceItem& item, bool in_time) {
 
 // Partition ids only increase, so a missing partition below the highest id has been deleted.
 bool awaits_partition(CoreContext& context, const ProduceCall& call) {
-  const replica::RaftGroup& group = *context.group(call.cursor->group);
+  const replica::RaftGroup& group = *call.cursor->replica;
   return call.cursor->partition > group.partition_max() && group.leading() && !context.shutting_down() &&
          context.env().clock.now() < std::min(call.deadline, call.started + kCreationTimeout);
 }
@@ -138,7 +137,7 @@ bool awaits_partition(CoreContext& context, const ProduceCall& call) {
 bool awaits_transaction(CoreContext& context, const ProduceCall& call) {
   const ProduceItem& item = *call.cursor;
   if (item.transaction == nullptr && item.ids.ids.empty()) return false;
-  const replica::RaftGroup& group = *context.group(item.group);
+  const replica::RaftGroup& group = *item.replica;
   const replica::Partition* const partition = group.find(item.partition);
   return partition != nullptr && group.holds_up(*partition, item.ids, item.writer()) &&
          !context.shutting_down() &&
@@ -147,7 +146,7 @@ bool awaits_transaction(CoreContext& context, const ProduceCall& call) {
 
 // Appends or rejects one item. Returns false if the ring is full and the item must be retried.
 bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
-  replica::RaftGroup& group = *context.group(item.group);
+  replica::RaftGroup& group = *item.replica;
   replica::Partition* partition = group.find(item.partition);
   if (partition == nullptr) {
     // The partition is in the cluster view, so another leader has it or it was just deleted.
@@ -194,8 +193,8 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
 }
 
 // For a known producer the sequence check detects gaps, even if another node was the leader in between.
-bool knows_producer(CoreContext& context, const ProduceItem& item, std::int64_t producer) {
-  const replica::RaftGroup& group = *context.group(item.group);
+bool knows_producer(const ProduceItem& item, std::int64_t producer) {
+  const replica::RaftGroup& group = *item.replica;
   const replica::Partition* const partition = group.find(item.partition);
   return partition != nullptr &&
          std::ranges::any_of(group.producers_of(*partition),
@@ -206,7 +205,7 @@ bool append_item(CoreContext& context, ExpectedBatches& expected, ProduceCall& c
   const wire::BatchView batch = *wire::BatchView::parse(item.batch);
   const Nanos now = context.env().clock.now();
   item.code = expected.comes_too_early(item.partition, batch, now);
-  if (item.code != wire::ErrorCode::none && !knows_producer(context, item, batch.producer_id())) {
+  if (item.code != wire::ErrorCode::none && !knows_producer(item, batch.producer_id())) {
     item.reason = "an earlier batch from this producer was rejected and must be resent first";
     return true;
   }
@@ -240,7 +239,7 @@ bool replicated(CoreContext& context, ProduceCall& call) {
         !has_standing(context, *item, in_time))
       all = false;
     if (item->replicas_min <= 1 || item->code != wire::ErrorCode::none) continue;
-    const replica::RaftGroup& group = *context.group(item->group);
+    const replica::RaftGroup& group = *item->replica;
     const Index index = commit_of(call, *item).index;
     const auto has_it = [&](const raft::Progress& peer) { return peer.match >= index; };
     if (group.leading() && count_replicas(group, has_it) >= item->replicas_min) continue;
@@ -301,10 +300,10 @@ ProduceQueue::AppendedUpTo ProduceQueue::append_batches(ProduceCall& call) {
 void ProduceQueue::note_commit(ProduceCall& call, const GroupCommit& commit, Errc code) const {
   const flight::CoreRecorder* const recorder = context_.options().recorder;
   if (recorder == nullptr) return;
-  call.times.group = commit.group;
+  call.times.group = commit.replica->id();
   call.times.polled = recorder->previous_poll();
   call.times.committed = code == Errc::ok ? context_.env().clock.now() : 0;
-  if (code == Errc::ok) call.times.frame = context_.group(commit.group)->frame_times(commit.index);
+  if (code == Errc::ok) call.times.frame = commit.replica->frame_times(commit.index);
 }
 
 void ProduceQueue::conclude(ProduceCall& call) {

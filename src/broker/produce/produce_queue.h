@@ -43,14 +43,12 @@ struct TransactionalItem {
 
 // Waits for the commit of all batches that one call has appended to one Raft group.
 struct GroupCommit : replica::CommitWaiter {
-  RaftGroupId group;
+  replica::RaftGroup* replica = nullptr;
   GroupCommit* next = nullptr;  // for another Raft group of the same call
 };
 
 // One partition's batch in a Produce request, with the result of appending it.
-struct ProduceItem {
-  PartitionId partition;
-  RaftGroupId group;
+struct ProduceItem : PartitionItem {
   // The validated batch. The view normally points into the request buffer. It points into `held` if that
   // buffer is set, and into the request's memory if the batch was recompressed.
   ByteView batch;
@@ -59,7 +57,6 @@ struct ProduceItem {
   // ProduceStream).
   ByteSpan held;
   std::int32_t record_count = 0;
-  wire::ErrorCode code = wire::ErrorCode::none;
   const char* reason = nullptr;               // static text that explains a rejection
   std::int32_t bad_record = -1;               // index of the invalid record, or -1
   std::span<const std::int32_t> bad_records;  // indexes, if several records are invalid

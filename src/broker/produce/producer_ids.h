@@ -1,44 +1,45 @@
-// Allocates producer ids for InitProducerId.
+// Allocates producer ids for InitProducerId and the audit topic.
 //
 // A Raft leader reserves blocks of ids through its Raft log, so no id is issued twice, even across leader
-// changes. A node that leads no Raft group requests an id from a leader and resends lost requests.
+// changes. A repeated request only wastes an id.
 //
-// Threading: one core. Memory: each call belongs to its request.
+// Threading: one core.
 #pragma once
 
-#include "esc/broker/core_context.h"
-#include "esc/wire/error_code.h"
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "esc/peer/rpc.h"
+#include "esc/replica/raft_group.h"
 
 namespace esc::broker {
 
-struct Request;
+// Asks the leader of the Raft group. `done` gets nullopt if no id is available within one second.
+void request_producer_id(peer::Rpc& rpc, RaftGroupId group,
+                         std::function<void(std::optional<std::int64_t>)> done);
 
-struct ProducerIdCall : Call, ListNode<ProducerIdCall> {
-  Request* request = nullptr;
-  RaftGroupId group;
-  std::uint64_t tag = 0;
-  Nanos deadline = 0;
-  Nanos ask_again_at = 0;
-  std::int64_t id = -1;
-  wire::ErrorCode code = wire::ErrorCode::none;
-};
-
+// The leader's side.
 class ProducerIds {
  public:
-  explicit ProducerIds(CoreContext& context) : context_(context) {}
+  explicit ProducerIds(peer::Rpc& rpc) : rpc_(rpc) {}
 
-  // Replies to the call with an id, or with an error after one second. Runs on the core of call.group.
-  void enqueue(ProducerIdCall& call);
-  void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload);
+  // Handles kServiceProducerIdRequest.
+  void on_request(replica::RaftGroup& group, const peer::RpcCaller& caller, Nanos now);
   std::uint32_t do_work(Nanos now);
 
  private:
-  [[nodiscard]] bool advance(ProducerIdCall& call, Nanos now);
-  void ask_leader(ProducerIdCall& call, Nanos now);
+  struct Waiting {
+    replica::RaftGroup* group = nullptr;
+    peer::RpcCaller caller;
+    Nanos until = 0;
+  };
 
-  CoreContext& context_;
-  IntrusiveList<ProducerIdCall> waiting_;
-  std::uint64_t last_tag_ = 0;
+  // Returns false if the request must wait for the commit of a new block.
+  [[nodiscard]] bool serve(replica::RaftGroup& group, const peer::RpcCaller& caller);
+
+  peer::Rpc& rpc_;
+  std::vector<Waiting> waiting_;
 };
 
 }  // namespace esc::broker

@@ -155,7 +155,6 @@ void RequestManager::release(Request& request) {
   request.header = {};
   request.connection = nullptr;
   request.complete = request.close_after = request.reset_after = request.is_bare_token = false;
-  request.for_node = NodeId(0);
   request.pass_back = nullptr;
   request.respond = true;
   request.state = nullptr;

@@ -1,58 +1,35 @@
 #include "transaction_router.h"
 
-#include <memory>
-
 #include "esc/base/fields.h"
 #include "esc/broker/services.h"
-#include "transactions.h"
 
 namespace esc::broker {
 namespace {
 
-constexpr std::size_t kMessagesWaitingMax = 100'000;  // per Raft group
 // A payload may exceed this by one message and still fits on every peer link.
 constexpr std::size_t kForwardedBytes = 12 * kKiB;
 
-void ignore_reply(ForwardCall&) {}
-
 }  // namespace
 
-void TransactionRouter::send(txn::Message message) {
-  std::deque<txn::Message>& waiting = waiting_[message.to().value()];
-  if (waiting.size() < kMessagesWaitingMax) waiting.push_back(std::move(message));
+void TransactionRouter::send(const txn::Message& message) {
+  std::vector<std::byte>& batch = batches_[message.to().value()];
+  if (batch.empty()) begun_.push_back(message.to());
+  ByteWriter writer(batch);
+  write_fields(writer, message);
+  if (batch.size() >= kForwardedBytes) flush(message.to());
 }
 
 std::uint32_t TransactionRouter::do_work() {
-  std::uint32_t work = 0;
-  for (RaftGroupId id(0); id.value() < context_.options().groups; ++id) {
-    if (waiting_[id.value()].empty() || context_.shutting_down()) continue;
-    replica::RaftGroup* const group = context_.group(id);
-    if (group == nullptr) send_to_core(id);
-    if (group == nullptr || send_to_leader(*group)) ++work;
-  }
+  const auto work = static_cast<std::uint32_t>(begun_.size());
+  for (const RaftGroupId group : begun_) flush(group);
+  begun_.clear();
   return work;
 }
 
-void TransactionRouter::send_to_core(RaftGroupId group) {
-  auto call = std::make_unique<ForwardCall>();
-  call->messages.swap(waiting_[group.value()]);
-  Router& router = context_.router();
-  router.call<&Transactions::receive, &ignore_reply>(router.core_of(group), std::move(call));
-}
-
-bool TransactionRouter::send_to_leader(replica::RaftGroup& group) {
-  std::deque<txn::Message>& waiting = waiting_[group.id().value()];
-  if (!group.linked(group.leader())) {
-    waiting.clear();
-    return false;
-  }
-  payload_.clear();
-  ByteWriter writer(payload_);
-  auto next = waiting.begin();
-  for (; next != waiting.end() && payload_.size() < kForwardedBytes; ++next) write_fields(writer, *next);
-  if (!group.send_service(group.leader(), {.kind = kServiceTransactions}, payload_)) return false;
-  waiting.erase(waiting.begin(), next);
-  return true;
+void TransactionRouter::flush(RaftGroupId group) {
+  std::vector<std::byte>& batch = batches_[group.value()];
+  if (!batch.empty()) rpc_.notify({.group = group}, {.kind = kServiceTransactions}, batch);
+  batch.clear();
 }
 
 std::vector<txn::Message> TransactionRouter::open(ByteView payload) {

@@ -4,6 +4,7 @@ namespace esc::broker {
 namespace {
 
 void finish_transaction_call(TransactionCall& call) {
+  if (call.replica == nullptr) call.answer.code = wire::ErrorCode::not_coordinator;
   call.finish(call.answer);
 }
 
@@ -21,10 +22,10 @@ void ask_coordinator(CoreContext& context, txn::Request request,
   router.call<&Transactions::begin, &finish_transaction_call>(router.core_of(group), std::move(call));
 }
 
-Transactions::Transactions(CoreContext& context, Coordinators& groups, obs::Scope& metrics)
+Transactions::Transactions(CoreContext& context, peer::Rpc& rpc, Coordinators& groups, obs::Scope& metrics)
     : context_(context),
       groups_(groups),
-      transaction_router_(context),
+      transaction_router_(rpc, context.options().groups_capacity()),
       metrics_(metrics),
       machines_(context.options().groups_capacity()) {}
 
@@ -32,16 +33,16 @@ Transactions::Machine& Transactions::machine(RaftGroupId group) {
   auto& slot = machines_[group.value()];
   if (slot != nullptr) return *slot;
   const auto take_id = [this, group]() -> std::optional<std::int64_t> {
-    const auto id = context_.group(group)->take_producer_id();
+    const auto id = machine(group).replica->take_producer_id();
     return id ? std::optional(*id) : std::nullopt;
   };
   slot = std::make_unique<Machine>(
-      Machine{group, Term(0), txn::Coordinator(context_.options().transactions, group, take_id)});
+      Machine{nullptr, Term(0), txn::Coordinator(context_.options().transactions, group, take_id)});
   return *slot;
 }
 
 bool Transactions::follow(Machine& machine) {
-  const replica::RaftGroup& group = *context_.group(machine.group);
+  const replica::RaftGroup& group = *machine.replica;
   const bool leads = group.leading() && group.level() >= txn::kSince && !context_.shutting_down();
   const Term term = leads ? group.term() : Term(0);
   if (leads) machine.coordinator.set_time(context_.env().clock.now(), context_.router().time());
@@ -77,8 +78,8 @@ bool Transactions::on_committed(RaftGroupId group, Index index, WallMs timestamp
 std::uint32_t Transactions::do_work(Nanos now) {
   std::uint32_t work = 0;
   for (replica::RaftGroup* const group : context_.local_groups()) {
-    for (txn::Message& message : group->participant().take_messages(now)) {
-      send(std::move(message));
+    for (const txn::Message& message : group->participant().take_messages(now)) {
+      send(message);
       ++work;
     }
   }
@@ -96,14 +97,14 @@ std::uint32_t Transactions::do_work(Nanos now) {
 std::uint32_t Transactions::flush(Machine& machine) {
   std::uint32_t work = 0;
   while (const std::vector<std::byte>* command = machine.coordinator.proposal()) {
-    const auto index = context_.group(machine.group)
-                           ->append_command(logfmt::EntryKind::transactional_id, PartitionId(0), *command);
+    const auto index =
+        machine.replica->append_command(logfmt::EntryKind::transactional_id, PartitionId(0), *command);
     if (!index) break;  // retry in the next iteration; follow() handles lost leadership
-    if (const auto end = machine.coordinator.proposed(*index)) deliver(*end);
+    if (const auto end = machine.coordinator.proposed(*index)) deliver(machine, *end);
     ++work;
   }
-  for (txn::Message& message : machine.coordinator.take_messages()) {
-    send(std::move(message));
+  for (const txn::Message& message : machine.coordinator.take_messages()) {
+    send(message);
     ++work;
   }
   for (const txn::Response& answer : machine.coordinator.take_responses()) {
@@ -115,33 +116,27 @@ std::uint32_t Transactions::flush(Machine& machine) {
   return work;
 }
 
-void Transactions::receive(ForwardCall& call) {
-  for (txn::Message& message : call.messages) send(std::move(message));
-  context_.router().reply(call);
-}
-
-void Transactions::send(txn::Message message) {
+void Transactions::send(const txn::Message& message) {
   if (message.to() >= RaftGroupId(context_.options().groups) || context_.shutting_down()) return;
-  const replica::RaftGroup* const group = context_.group(message.to());
-  if (group != nullptr && group->leading()) return deliver(message);
-  transaction_router_.send(std::move(message));
+  Machine* const here = machines_[message.to().value()].get();
+  if (here != nullptr && here->replica != nullptr && here->replica->leading()) return deliver(*here, message);
+  transaction_router_.send(message);
 }
 
-void Transactions::on_service(RaftGroupId group, ByteView payload) {
+void Transactions::on_messages(RaftGroupId group, ByteView payload) {
   for (const txn::Message& message : TransactionRouter::open(payload))
-    if (message.to() == group) deliver(message);
+    if (message.to() == group) deliver(machine(group), message);
 }
 
-void Transactions::deliver(const txn::Message& message) {
+void Transactions::deliver(Machine& target, const txn::Message& message) {
   if (message.is_for_coordinator()) {
-    Machine& here = machine(message.to());
-    if (follow(here)) here.coordinator.receive(message);
+    if (follow(target)) target.coordinator.receive(message);
     return;
   }
   // Offsets staged in a transaction branch must enter the Raft log before the branch ends. The sender
   // retries.
   if (groups_.has_proposals(message.group) && message.kind != txn::Message::Kind::joined) return;
-  context_.group(message.group)->participant().receive(message);
+  target.replica->participant().receive(message);
 }
 
 }  // namespace esc::broker

@@ -21,8 +21,7 @@
 
 namespace esc::broker {
 
-struct TransactionCall : Call, RouterOwned {
-  RaftGroupId group;
+struct TransactionCall : RaftGroupCall, RouterOwned {
   txn::Request request;
   txn::Response answer;
   std::function<void(const txn::Response&)> finish;
@@ -37,8 +36,9 @@ void ask_coordinator(CoreContext& context, txn::Request request,
 
 class Transactions {
  public:
-  Transactions(CoreContext& context, Coordinators& groups, obs::Scope& metrics);
+  Transactions(CoreContext& context, peer::Rpc& rpc, Coordinators& groups, obs::Scope& metrics);
 
+  void on_group_added(replica::RaftGroup& group) { machine(group.id()).replica = &group; }
   void begin(TransactionCall& call);
   // Returns NONE if this node coordinates the transactional ids that map to the Raft group. Otherwise returns
   // the error code to send to the client.
@@ -47,9 +47,9 @@ class Transactions {
   [[nodiscard]] txn::Coordinator& of(RaftGroupId group) { return machine(group).coordinator; }
 
   // Sends the message to the leader of its destination Raft group, which may belong to any core.
-  void send(txn::Message message);
-  void receive(ForwardCall& call);
-  void on_service(RaftGroupId group, ByteView payload);
+  void send(const txn::Message& message);
+  // Handles kServiceTransactions for a replica of this core.
+  void on_messages(RaftGroupId group, ByteView payload);
 
   // Applies a committed command. Returns false if the command is from a later release and is not understood.
   [[nodiscard]] bool on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command);
@@ -68,8 +68,8 @@ class Transactions {
 
  private:
   struct Machine {
-    RaftGroupId group;
-    Term term;  // the term in which this node leads, or 0 if it is not the leader
+    replica::RaftGroup* replica = nullptr;  // null while the replica replays its WAL
+    Term term;                              // the term in which this node leads, or 0 if it is not the leader
     txn::Coordinator coordinator;
   };
   [[nodiscard]] Machine& machine(RaftGroupId group);
@@ -78,7 +78,7 @@ class Transactions {
   bool follow(Machine& machine);
   // Appends pending commands to the Raft log and sends pending messages and responses.
   std::uint32_t flush(Machine& machine);
-  void deliver(const txn::Message& message);
+  void deliver(Machine& target, const txn::Message& message);
 
   CoreContext& context_;
   Coordinators& groups_;
