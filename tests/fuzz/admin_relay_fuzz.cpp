@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "../../src/broker/admin/admin_relay.h"
+#include "peer/rpc_world.h"
 
 namespace esc::broker {
 namespace {
@@ -15,21 +16,13 @@ void require(bool condition) {
   if (!condition) std::abort();
 }
 
-struct Node {
-  std::vector<std::byte> sent;
-  std::uint64_t tag = 0;
+struct Node : peer::test::RpcNode {
   bool replied = false;
-  AdminRelay relay{{.send =
-                        [this](NodeId, peer::Service service, ByteView payload) {
-                          sent.assign(payload.begin(), payload.end());
-                          tag = service.tag;
-                          return true;
-                        },
-                    .linked = [](NodeId) { return true; },
+  AdminRelay relay{rpc,
+                   {.linked = [](NodeId) { return true; },
                     .sure = [](NodeId) { return false; },
                     .apply_change = [](AdminCall&) {},
-                    .reply = [this](AdminCall&) { replied = true; }},
-                   0};
+                    .reply = [this](AdminCall&) { replied = true; }}};
 
   void turn() {
     relay.do_work({.now = 1, .leader = NodeId(2), .leading = false, .shutting_down = false, .known = kAll});
@@ -46,19 +39,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const ByteView admin_requests = rest.subspan(2, bytes);
   const ByteView outcomes = rest.subspan(2 + bytes);
   Node leader;
-  const auto call = leader.relay.accept(NodeId(1), 7, admin_requests);
+  const auto call = leader.relay.accept({}, admin_requests);
   if (call == nullptr) return 0;
   Node asker;
   asker.relay.take(*call, 0);
   asker.turn();
-  const std::vector<std::byte> first = asker.sent;
-  const auto again = leader.relay.accept(NodeId(1), 8, first);
+  const std::vector<std::byte> first = asker.sent.at(0).payload;
+  const auto again = leader.relay.accept({}, first);
   require(again != nullptr && again->admin_requests.size() == call->admin_requests.size());
   Node other;
   other.relay.take(*again, 0);
   other.turn();
-  require(other.sent == first);
-  asker.relay.on_outcomes(asker.tag, outcomes);
+  require(other.sent.at(0).payload == first);
+  asker.respond_to(asker.sent.at(0), outcomes);
   // What can be done twice is asked again when the other node does not lead any more; all else is settled.
   const bool none = std::ranges::none_of(call->admin_requests, &CatalogRequest::settled);
   const bool all = std::ranges::all_of(call->admin_requests, &CatalogRequest::settled);

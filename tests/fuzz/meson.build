@@ -2,7 +2,7 @@
 # corpus/<target> holds the seeds; run: <target> -max_total_time=30 <scratch directory> corpus/<target>
 if get_option('fuzz')
   fuzz_targets = {
-    'admin_relay_fuzz': 'broker',
+    'admin_relay_fuzz': ['broker', 'sim'],
     'certificate_fuzz': 'auth',
     'checkpoint_fuzz': 'replica',
     'classic_metadata_fuzz': 'coord',
@@ -27,9 +27,13 @@ if get_option('fuzz')
     'wal_scan_fuzz': 'logfmt',
   }
   fuzzers = []
-  foreach target, module : fuzz_targets
+  foreach target, modules : fuzz_targets
+    fuzz_needs = [dep_gtest_nomain]
+    foreach module : [] + modules
+      fuzz_needs += libraries[module]
+    endforeach
     fuzzers += executable(target, target + '.cpp', include_directories: include_directories('..'), cpp_args: fuzzer_coverage,
-                          dependencies: [libraries[module], dep_gtest_nomain], link_args: '-fsanitize=fuzzer')
+                          dependencies: fuzz_needs, link_args: '-fsanitize=fuzzer')
   endforeach
   alias_target('fuzzers', fuzzers)
 endif
