@@ -61,7 +61,7 @@ modules = [
   'base',
   'ring', 'topo', 'obs',
   'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json',
-  'flight',
+  'flight', 'catalog',
   'io', 'sim', 'coord',
   'wal', 'store', 'peer', 'tls', 'client', 'txn', 'dpdk', 'host',
   'replica',

@@ -17,7 +17,7 @@ FLOORS = [
     ["base"],
     ["ring", "topo", "obs"],
     ["raft", "wire", "logfmt", "dedup", "auth", "pki", "json"],
-    ["flight"],
+    ["flight", "catalog"],
     ["io", "coord"],
     ["wal", "store", "peer", "tls", "sim", "client", "txn", "dpdk", "host"],
     ["replica"],
@@ -30,7 +30,7 @@ FLOORS = [
 ]
 FLOOR_OF = {module: floor for floor, modules in enumerate(FLOORS) for module in modules}
 PURE_FLOOR = 2
-PURE_MODULES = {"coord", "txn"}  # pure as well, though they need something of floor 2
+PURE_MODULES = {"catalog", "coord", "txn"}  # pure as well, though they need something of floor 2
 # These run inside the simulator: the outside world reaches them through interfaces only.
 SIMULATED = {"raft", "wire", "logfmt", "dedup", "auth", "coord", "txn", "wal", "store", "peer", "tls", "replica", "broker"}
 

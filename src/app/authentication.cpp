@@ -61,8 +61,8 @@ std::string secret_of_services(const Config& config) {
   return config.cluster.secret.empty() ? random_bytes(kSecretBytes) : config.cluster.secret;
 }
 
-std::vector<replica::User> node_users(const std::string& secret, const std::string& previous) {
-  std::vector<replica::User> users;
+std::vector<catalog::User> node_users(const std::string& secret, const std::string& previous) {
+  std::vector<catalog::User> users;
   for (const std::string* each : {&secret, &previous}) {
     if (each->empty()) continue;
     const auth::NodeAccess access = auth::node_access(*each);

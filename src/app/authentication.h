@@ -23,6 +23,6 @@ namespace esc::app {
 [[nodiscard]] std::string secret_of_services(const Config& config);
 
 // Returns an internal administrator for each secret. `previous` may be empty.
-[[nodiscard]] std::vector<replica::User> node_users(const std::string& secret, const std::string& previous);
+[[nodiscard]] std::vector<catalog::User> node_users(const std::string& secret, const std::string& previous);
 
 }  // namespace esc::app

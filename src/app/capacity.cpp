@@ -1,7 +1,7 @@
 #include "capacity.h"
 
 #include "data_directory.h"
-#include "esc/broker/raft_group_sizing.h"
+#include "esc/catalog/raft_group_sizing.h"
 #include "esc/io/posix_files.h"
 #include "esc/store/resources.h"
 #include "esc/wire/compression.h"
@@ -30,7 +30,7 @@ std::uint32_t expected_raft_groups(const Config& config, std::uint32_t cores) {
   if (config.groups != 0) return config.groups;
   const std::uint32_t first = default_raft_groups(config, cores);
   const auto nodes = static_cast<std::uint32_t>(config.cluster.nodes.size());
-  return nodes < 2 ? first : broker::raft_groups_for(first, cores, nodes);
+  return nodes < 2 ? first : catalog::raft_groups_for(first, cores, nodes);
 }
 
 std::vector<topo::UnusedPart> unused_capacity(const Config& config, const topo::Topology& topology,
@@ -38,7 +38,8 @@ std::vector<topo::UnusedPart> unused_capacity(const Config& config, const topo::
   return topo::find_unused(
       topology, placement_request(config), plan,
       {.actual = expected_raft_groups(config, static_cast<std::uint32_t>(plan.cores.size())),
-       .recommended_max = config.cluster.configured() ? broker::kRaftGroupsRecommendedMax : topo::kCoresMax});
+       .recommended_max =
+           config.cluster.configured() ? catalog::kRaftGroupsRecommendedMax : topo::kCoresMax});
 }
 
 bool uses_epoll(const Config& config) {

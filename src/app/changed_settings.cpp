@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "data_directory.h"
-#include "esc/broker/setting_names.h"
+#include "esc/catalog/setting_names.h"
 #include "esc/client/blocking_client.h"
 #include "esc/wire/api/describe_configs.h"
 #include "own_address.h"
@@ -59,11 +59,11 @@ Result<std::vector<ChangedSetting>> ask_at(const std::string& address, const Con
     return fail(Errc::not_found, "a different node is listening on the configured address");
   std::vector<ChangedSetting> changed;
   for (const auto& setting : results[0].configs) {
-    const std::string_view key = broker::file_key_of(setting.name);
+    const std::string_view key = catalog::file_key_of(setting.name);
     if (setting.config_source > kChangedMax || key.empty() || !setting.value) continue;
     changed.push_back({.key = std::string(key),
                        .name = std::string(setting.name),
-                       .value = broker::file_value_of(setting.name, *setting.value)});
+                       .value = catalog::file_value_of(setting.name, *setting.value)});
   }
   return changed;
 }

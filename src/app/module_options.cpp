@@ -41,11 +41,11 @@ shard::Idle to_idle(topo::IdleStrategy strategy) {
   ESC_UNREACHABLE("idle strategy");
 }
 
-broker::AuthorizationMode to_authorization_mode(Authorization authorization) {
+catalog::AuthorizationMode to_authorization_mode(Authorization authorization) {
   switch (authorization) {
-    case Authorization::off: return broker::AuthorizationMode::off;
-    case Authorization::observe: return broker::AuthorizationMode::observe;
-    case Authorization::on: return broker::AuthorizationMode::on;
+    case Authorization::off: return catalog::AuthorizationMode::off;
+    case Authorization::observe: return catalog::AuthorizationMode::observe;
+    case Authorization::on: return catalog::AuthorizationMode::on;
   }
   ESC_UNREACHABLE("authorization mode");
 }
@@ -87,13 +87,13 @@ std::string shown_value(const Config& config, const ConfigKey& key) {
 }
 
 // The keys have their released names, because programs read them through DescribeConfigs.
-std::vector<broker::FileSetting> file_settings(const Config& config) {
-  std::vector<broker::FileSetting> settings;
+std::vector<catalog::FileSetting> file_settings(const Config& config) {
+  std::vector<catalog::FileSetting> settings;
   const Config built_in;
   for (const ConfigKey& key : config_keys()) {
-    const broker::ConfigType type = key.kind == KeyKind::boolean ? broker::ConfigType::boolean
-                                    : key.kind == KeyKind::count ? broker::ConfigType::int64
-                                                                 : broker::ConfigType::string;
+    const catalog::ConfigType type = key.kind == KeyKind::boolean ? catalog::ConfigType::boolean
+                                     : key.kind == KeyKind::count ? catalog::ConfigType::int64
+                                                                  : catalog::ConfigType::string;
     settings.push_back({.key = released_setting_name(key.path),
                         .value = shown_value(config, key),
                         .unless_set = shown_value(built_in, key),
@@ -292,7 +292,7 @@ http::SiteOptions site_options(const Config& config, const NodeIdentity& identit
   options.kafka_tls = config.kafka.tls;
   options.advertised_address = to_string(advertised_address(config));
   options.administrator_groups = administrator_groups(config);
-  options.topic_keys = broker::topic_key_help();
+  options.topic_keys = catalog::topic_key_help();
   options.sso_session_ms = config.oauth.session_ms;
   return options;
 }

@@ -167,7 +167,7 @@ Status NodeParts::start_admin(const NodeIdentity& identity, const std::vector<op
 Status NodeParts::create_cores(const NodeIdentity& identity) {
   const auto cores = static_cast<std::uint32_t>(plan.cores.size());
   const std::uint64_t descriptors = host::raise_descriptor_limit();
-  const std::vector<replica::User> users = node_users(secret, config.cluster.previous_secret);
+  const std::vector<catalog::User> users = node_users(secret, config.cluster.previous_secret);
   node = std::make_unique<shard::Node>(control, files, cores, kMeshCapacity);
   ports = open_datagram_path(config, plan, log);
   for (std::uint32_t core = 0; core < cores; ++core) {
@@ -198,7 +198,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
   control.side_thread = side_thread.get();
   file_thread = start_pool("esc-files", 1);
   control.file_thread = file_thread.get();
-  control.save_group_count = [this](replica::RaftGroupCount count) {
+  control.save_group_count = [this](catalog::RaftGroupCount count) {
     return directory->set_groups(config, count.groups, count.later);
   };
   if (!certificates->in_use().empty()) {

@@ -100,7 +100,7 @@ peer::Rpc& Broker::rpc() {
 
 void Broker::add_group(replica::RaftGroup& group) {
   context_.add_group(group);
-  if (group.id() == RaftGroupId(0))
+  if (group.id() == catalog::kCatalogGroup)
     controller_ = std::make_unique<Controller>(context_, rpc(), group, *committed_catalog_);
   coordinators_->on_group_added(group);
   transactions_->on_group_added(group);

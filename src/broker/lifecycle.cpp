@@ -60,7 +60,7 @@ void start_controller(Broker& broker) {
   broker.controller().start();
 }
 
-const replica::Catalog& committed_catalog(Broker& broker) {
+const catalog::Catalog& committed_catalog(Broker& broker) {
   return broker.committed_catalog().state();
 }
 

@@ -1,7 +1,6 @@
 module_sources = files(
-  'settings/node_settings.cpp', 'settings/quota_keys.cpp', 'settings/topic_key_help.cpp', 'settings/topic_keys.cpp', 'settings/topic_settings.cpp',
   'core/access.cpp', 'core/audit.cpp', 'core/cluster_view.cpp', 'core/core_context.cpp', 'core/limits.cpp', 'core/metrics.cpp', 'core/denials.cpp',
-  'core/service_router.cpp',
+  'core/service_router.cpp', 'core/settings.cpp',
   'requests/buffer_pool.cpp', 'requests/client_history.cpp', 'requests/clients.cpp', 'requests/connection.cpp', 'requests/authentication.cpp', 'requests/memory_queue.cpp', 'requests/quotas.cpp',
   'requests/connection_detach.cpp', 'requests/connection_mover.cpp', 'requests/request_manager.cpp', 'requests/request_memory.cpp',
   'cluster/client_address.cpp', 'cluster/redirect.cpp', 'cluster/in_sync_message.cpp', 'cluster/catalog_waiters.cpp', 'cluster/leader_hints.cpp',
@@ -14,7 +13,7 @@ module_sources = files(
   'admin/admin_queue.cpp', 'admin/admin_relay.cpp', 'admin/controller.cpp', 'admin/initial_sizing.cpp',
   'admin/committed_catalog.cpp', 'admin/metadata_receiver.cpp',
   'admin/audit_topic.cpp', 'admin/budget_publisher.cpp', 'admin/canaries.cpp', 'admin/node_admin.cpp', 'admin/node_addresses.cpp', 'admin/admin_audit.cpp', 'admin/admin_codec.cpp',
-  'admin/admin_validation.cpp', 'admin/reconciler.cpp', 'admin/authorization_watch.cpp', 'admin/upgrade.cpp', 'admin/user_change.cpp',
+  'admin/reconciler.cpp', 'admin/authorization_watch.cpp', 'admin/upgrade.cpp',
   'broker.cpp', 'lifecycle.cpp', 'raft_callbacks.cpp',
   'api/access_control.cpp', 'api/alter_configs.cpp', 'api/alter_nodes.cpp', 'api/api_table.cpp', 'api/client_call.cpp',
   'api/client_quotas.cpp', 'api/cluster_denials.cpp', 'api/consumer_group_admin.cpp',
@@ -27,4 +26,4 @@ module_sources = files(
   'api/raise_groups.cpp', 'api/reassignments.cpp', 'api/denials.cpp', 'api/sasl.cpp', 'api/shown_settings.cpp', 'api/slow_section.cpp', 'api/status_sections.cpp', 'api/topics.cpp',
   'api/transactional_producers.cpp', 'api/transactions.cpp', 'api/upgrade.cpp', 'api/users.cpp', 'api/write_txn_markers.cpp',
 )
-module_needs = ['base', 'obs', 'wire', 'dedup', 'auth', 'io', 'coord', 'peer', 'txn', 'replica']
+module_needs = ['base', 'obs', 'wire', 'dedup', 'auth', 'catalog', 'io', 'coord', 'peer', 'txn', 'replica']

@@ -32,7 +32,7 @@ Status evaluate(bool known, RaftGroupId group, Index index) {
 }  // namespace
 
 Status Broker::on_metadata(RaftGroupId, Index index, ByteView command) {
-  return evaluate(committed_catalog_->apply(index, command), RaftGroupId(0), index);
+  return evaluate(committed_catalog_->apply(index, command), catalog::kCatalogGroup, index);
 }
 
 Status Broker::on_coordinator(RaftGroupId group, Index index, WallMs timestamp, ByteView command) {
@@ -50,13 +50,13 @@ void Broker::on_branch_ended(RaftGroupId group, Index index, WallMs timestamp, s
 
 void Broker::on_level(RaftGroupId group, FeatureLevel level) {
   // Before the controller starts, some cores may not be running.
-  if (group == RaftGroupId(0) && controller_ != nullptr && controller_->live())
+  if (group == catalog::kCatalogGroup && controller_ != nullptr && controller_->live())
     controller_->upgrade().on_level(level);
 }
 
 void Broker::save_metadata(RaftGroupId group, std::vector<std::byte>& out) {
   std::vector<std::byte> part;
-  if (group == RaftGroupId(0)) committed_catalog_->state().save(part);
+  if (group == catalog::kCatalogGroup) committed_catalog_->state().save(part);
   std::vector<std::byte> ids;
   transactions_->save(group, ids);
   ByteWriter writer(out);
@@ -69,7 +69,7 @@ void Broker::save_metadata(RaftGroupId group, std::vector<std::byte>& out) {
 }
 
 void Broker::begin_saving_metadata(RaftGroupId group, StateRecords& out, bool everything) {
-  if (group == RaftGroupId(0)) committed_catalog_->save(out, everything);
+  if (group == catalog::kCatalogGroup) committed_catalog_->save(out, everything);
   coordinators_->begin_saving(group, out, everything);
   transactions_->begin_saving(group, out, everything);
 }
@@ -82,7 +82,7 @@ Status Broker::load_metadata(RaftGroupId group, ByteView state) {
   if (state.empty()) return {};
   ByteReader reader(state);
   const auto version = reader.number<std::uint32_t>();
-  if (version < kMetadataVersion && group == RaftGroupId(0)) return committed_catalog_->load(state);
+  if (version < kMetadataVersion && group == catalog::kCatalogGroup) return committed_catalog_->load(state);
   if (version != kMetadataVersion && version != kWithTransactions) {
     return fail(Errc::unsupported,
                 "the metadata in the checkpoint has version " + std::to_string(version) +
@@ -92,7 +92,7 @@ Status Broker::load_metadata(RaftGroupId group, ByteView state) {
   const ByteView groups = reader.blob();
   const ByteView ids = version == kWithTransactions ? reader.blob() : ByteView();
   if (!reader.at_end()) return fail(Errc::corruption, "cannot decode the metadata in the checkpoint");
-  if (group == RaftGroupId(0)) {
+  if (group == catalog::kCatalogGroup) {
     if (Status status = committed_catalog_->load(catalog); !status) return status;
   }
   if (Status status = transactions_->load(group, ids); !status) return status;
@@ -121,7 +121,7 @@ void Broker::serve(replica::RaftGroup& group, const peer::RpcCaller& caller, Byt
     case kServiceForwardedRequest: return catalog_waiters_->on_request(caller, payload);
     default: break;
   }
-  if (group.id() == RaftGroupId(0) && controller_->live()) serve_controller(caller, payload);
+  if (group.id() == catalog::kCatalogGroup && controller_->live()) serve_controller(caller, payload);
 }
 
 void Broker::serve_controller(const peer::RpcCaller& caller, ByteView payload) {

@@ -1,5 +1,5 @@
 module_sources = files(
-    'catalog.cpp', 'catalog_command.cpp', 'commands.cpp', 'raft_group.cpp', 'raft_group_parts.cpp', 'raft_group_state.cpp', 'leadership.cpp', 'proposals.cpp', 'recovery.cpp',
+    'commands.cpp', 'raft_group.cpp', 'raft_group_parts.cpp', 'raft_group_state.cpp', 'leadership.cpp', 'proposals.cpp', 'recovery.cpp',
     'new_replica.cpp', 'state_machine.cpp', 'timekeeper.cpp', 'waiters.cpp',
     'log/checkpoint_format.cpp', 'log/checkpointer.cpp', 'log/entries_crc.cpp', 'log/file_saver.cpp', 'log/frame_ring.cpp', 'log/readable.cpp',
     'log/replicated_log.cpp', 'log/replicated_log_core.cpp', 'log/state_file.cpp', 'log/state_format.cpp', 'log/state_saver.cpp',
@@ -14,5 +14,5 @@ module_sources = files(
     'snapshot/snapshots.cpp',
     'transactions/leader_branches.cpp', 'transactions/branches.cpp',
 )
-module_needs = ['base', 'obs', 'raft', 'wire', 'logfmt', 'dedup', 'auth', 'io', 'wal', 'store', 'peer', 'txn']
+module_needs = ['base', 'obs', 'raft', 'wire', 'logfmt', 'dedup', 'io', 'wal', 'store', 'peer', 'txn']
 module_deps = [dep_fmt]

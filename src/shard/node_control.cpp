@@ -32,7 +32,7 @@ std::string NodeControl::failure() {
   return failure_;
 }
 
-void NodeControl::restart_with(replica::RaftGroupCount count, const std::string& why) {
+void NodeControl::restart_with(catalog::RaftGroupCount count, const std::string& why) {
   {
     const std::lock_guard lock(mutex_);
     restart_count_ = count;

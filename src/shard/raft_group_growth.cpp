@@ -33,8 +33,8 @@ RaftGroupGrowth::RaftGroupGrowth(Node& node, obs::LogSource log)
 // A Raft group gets partitions only after all members have opened it. Therefore only a node that is new, or
 // that has lost data, restarts here.
 bool RaftGroupGrowth::check_catalog() {
-  const replica::Catalog& catalog = broker::committed_catalog(shard_.broker());
-  const replica::RaftGroupCount count = catalog.groups();
+  const catalog::Catalog& catalog = broker::committed_catalog(shard_.broker());
+  const catalog::RaftGroupCount count = catalog.groups();
   if (count.groups == 0) return true;
   if (count.groups - count.later == shard_.options().broker.first_groups() &&
       catalog.groups_used() <= RaftGroupId(opened_))

@@ -51,7 +51,7 @@ class RaftGroupGrowth : private broker::SideCall {
   Nanos retry_at_ = 0;
   Step step_ = Step::idle;
   std::uint32_t opened_;
-  replica::RaftGroupCount target_;
+  catalog::RaftGroupCount target_;
   RaftGroupPlacement placement_;
   std::vector<std::unique_ptr<wal::Log>> wals_;  // indexed by Raft group id; kept for a retry
   Prng prng_;

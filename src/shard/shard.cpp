@@ -221,7 +221,7 @@ LeaderShare Shard::leader_share() const {
   return {.rank = static_cast<std::uint32_t>(lower), .nodes = static_cast<std::uint32_t>(nodes.size())};
 }
 
-void Shard::raise_group_count(replica::RaftGroupCount count, const RaftGroupPlacement& placement) {
+void Shard::raise_group_count(catalog::RaftGroupCount count, const RaftGroupPlacement& placement) {
   placement_ = placement;
   broker_.context().raise_group_count(count);
   route_groups();
@@ -415,7 +415,7 @@ void Shard::look_for_users() {
   if (!present) return;
   looked_for_users_ = true;
   const bool needed =
-      options_.broker.authorization == broker::AuthorizationMode::on ||
+      options_.broker.authorization == catalog::AuthorizationMode::on ||
       std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::requires_authentication);
   if (!needed || *present || options_.broker.token_may_administer()) return;
   const bool too_early = broker_.context().cluster().level() < FeatureLevel(3);
@@ -431,7 +431,7 @@ void Shard::look_for_users() {
 void Shard::report_whether_serving(Nanos now) {
   // Report authorization as off only when the catalog is up to date.
   const bool authorization_enforced =
-      broker_.context().options().authorization == broker::AuthorizationMode::on;
+      broker_.context().options().authorization == catalog::AuthorizationMode::on;
   if (authorization_enforced != control_.authorization_enforced.load(std::memory_order_relaxed) &&
       (authorization_enforced || broker_.context().cluster().current())) {
     control_.authorization_enforced.store(authorization_enforced, std::memory_order_relaxed);

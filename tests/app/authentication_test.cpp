@@ -50,7 +50,7 @@ TEST(OpenAddresses, are_those_where_others_need_no_login) {
 }
 
 TEST(NodeUsers, know_the_clusters_secrets) {
-  const std::vector<replica::User> users = node_users("0123456789abcdef", "fedcba9876543210");
+  const std::vector<catalog::User> users = node_users("0123456789abcdef", "fedcba9876543210");
   ASSERT_EQ(users.size(), 2u);
   for (std::size_t i = 0; i < 2; ++i) {
     const auth::NodeAccess access = auth::node_access(i == 0 ? "0123456789abcdef" : "fedcba9876543210");

@@ -10,12 +10,12 @@
 #include "../../src/app/authentication.h"
 #include "../../src/app/datagram_path.h"
 #include "../../src/app/module_options.h"
-#include "../../src/broker/admin/user_change.h"
 #include "../../src/broker/groups/coordinators.h"
 #include "../../src/broker/requests/authentication.h"
 #include "../../src/broker/transactions/transactions.h"
 #include "auth/der.h"
 #include "auth/issuer.h"
+#include "esc/catalog/user_change.h"
 #include "io/peer.h"
 #include "ops/client.h"
 #include "tls/certificate.h"
@@ -118,7 +118,7 @@ Observed observe_peer_listener(TestNode& node) {
 Observed observe_nodes(TestNode& node) {
   const std::uint16_t port = node.sandbox().port(5);
   const peer::PeerAddress other = node.group().options().peers.at(0);
-  const replica::NodeRecord record = node.broker().context().cluster().nodes().at(1).record;
+  const NodeRecord record = node.broker().context().cluster().nodes().at(1).record;
   const bool listens = node.shard().options().peer_listen_port == port &&
                        node.run_until([port] { return io::test::Peer(port).connected(); });
   return {listens,
@@ -403,11 +403,11 @@ Checks listener_security_checks() {
   return {
       {"kafka.authorization",
        "on",
-       {broker::AuthorizationMode::on, 401},
+       {catalog::AuthorizationMode::on, 401},
        ESC_OBSERVE(broker_of(node).authorization, http_status(node, "/metrics")),
        with_http()},
       {"kafka.administrators", "Group:ops", true,
-       ESC_OBSERVE(broker::is_administrator(broker_of(node), {.groups = {"ops"}}))},
+       ESC_OBSERVE(catalog::is_administrator(broker_of(node), {.groups = {"ops"}}))},
       {"kafka.mechanisms", "SCRAM-SHA-512", "SCRAM-SHA-512",
        ESC_OBSERVE(broker::mechanisms_of(broker_of(node), ListenerId(0)).names().at(0))},
       {"kafka.certificates",

@@ -3,7 +3,7 @@
 #include <stdexcept>
 
 #include "../../src/broker/groups/coordinators.h"
-#include "../../src/broker/settings/node_settings.h"
+#include "esc/catalog/node_settings.h"
 #include "esc/client/reply.h"
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/incremental_alter_configs.h"
@@ -44,7 +44,7 @@ coord::ConsumerTimes consumer_times_of(TestNode& node) {
 }
 
 // The produce path reads these settings for each batch.
-const broker::TopicSettings& topic_of(TestNode& node) {
+const catalog::TopicSettings& topic_of(TestNode& node) {
   (void)checked_partition(node);
   return node.broker().context().cluster().find(kCheckedName)->settings;
 }
@@ -55,7 +55,7 @@ store::CompactionRules compaction_of(TestNode& node) {
 
 // How the node compresses a batch that arrives uncompressed.
 Observed observe_compression(TestNode& node) {
-  const auto compression = broker::compression_of(topic_of(node), wire::Codec::none);
+  const auto compression = catalog::compression_of(topic_of(node), wire::Codec::none);
   return compression ? Observed(compression->codec, compression->level) : Observed("unchanged");
 }
 
@@ -77,15 +77,16 @@ const replica::Partition& checked_partition(TestNode& node) {
 
 void alter_settings(TestNode& node, std::int8_t type, const Settings& settings) {
   using Resource = wire::IncrementalAlterConfigsRequest::Resource;
-  if (type == broker::kResourceTopic) (void)checked_partition(node);
+  if (type == catalog::kResourceTopic) (void)checked_partition(node);
   if (settings.empty()) return;
   std::vector<Resource::Config> configs;
   for (const auto& [key, value] : settings)
     configs.push_back({.name = key, .config_operation = 0, .value = std::string_view(value)});
   // An empty name means all nodes.
-  const std::array resources = {Resource{.resource_type = type,
-                                         .resource_name = type == broker::kResourceBroker ? "" : kCheckedName,
-                                         .configs = configs}};
+  const std::array resources = {
+      Resource{.resource_type = type,
+               .resource_name = type == catalog::kResourceBroker ? "" : kCheckedName,
+               .configs = configs}};
   wire::IncrementalAlterConfigsRequest request;
   request.resources = resources;
   require_success(call_node<wire::IncrementalAlterConfigsResponse>(node, request, 1).message.responses[0]);
@@ -96,7 +97,7 @@ std::vector<WiringCheck> node_setting_checks() {
       {"auto.create.topics.enable", "false", false, ESC_OBSERVE(current_options(node).auto_create_topics)},
       {"connections.max.idle.ms", "77000", 77 * kSecond, ESC_OBSERVE(current_options(node).connection_idle)},
       {"kafka.cut_off", "serve", true, ESC_OBSERVE(current_options(node).serves_cut_off)},
-      {"kafka.rights", "observe", broker::AuthorizationMode::observe,
+      {"kafka.rights", "observe", catalog::AuthorizationMode::observe,
        ESC_OBSERVE(current_options(node).authorization)},
       {"log.level", "debug", true, ESC_OBSERVE(node.parts().log.enabled(obs::LogLevel::debug))},
       {"num.partitions", "77", 77, ESC_OBSERVE(current_options(node).default_partitions)},
@@ -142,7 +143,7 @@ std::vector<WiringCheck> topic_setting_checks() {
        {wire::Codec::zstd, 7},
        observe_compression,
        {{"compression.type", "zstd"}}},
-      {"dedup.id", "header:order", "order", ESC_OBSERVE(broker::event_id_rule(topic_of(node)).header)},
+      {"dedup.id", "header:order", "order", ESC_OBSERVE(catalog::event_id_rule(topic_of(node)).header)},
       {"dedup.window.bytes", "77000000", 77'000'000, ESC_OBSERVE(topic_of(node).dedup_window_bytes)},
       {"dedup.window.ms", "77000", 77'000, ESC_OBSERVE(topic_of(node).dedup_window_ms)},
       {"delete.retention.ms", "77000", 77'000, ESC_OBSERVE(compaction_of(node).delete_retention_ms),

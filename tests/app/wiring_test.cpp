@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "../../src/app/config_key.h"
-#include "../../src/broker/settings/node_settings.h"
-#include "../../src/broker/settings/topic_keys.h"
+#include "esc/catalog/node_settings.h"
+#include "esc/catalog/topic_keys.h"
 #include "wiring_check.h"
 
 namespace esc::app::test {
@@ -58,9 +58,9 @@ KeyNames names_in(const Keys& keys, Name name) {
 // The product's table declares that the other topic settings have no effect, and the manual says so.
 KeyNames topic_keys_with_effect() {
   KeyNames names;
-  for (const broker::TopicKey& key : broker::topic_keys()) {
-    const bool inert = std::holds_alternative<broker::KeptRule>(key.rule) ||
-                       std::holds_alternative<broker::FixedRule>(key.rule);
+  for (const catalog::TopicKey& key : catalog::topic_keys()) {
+    const bool inert = std::holds_alternative<catalog::KeptRule>(key.rule) ||
+                       std::holds_alternative<catalog::FixedRule>(key.rule);
     if (!inert) names.emplace_back(key.name);
   }
   return names;
@@ -73,13 +73,13 @@ const KeyTable& config_table() {
 }
 
 const KeyTable& node_table() {
-  static const KeyTable table{names_in(broker::node_keys(), &broker::NodeKey::name), node_setting_checks(),
+  static const KeyTable table{names_in(catalog::node_keys(), &catalog::NodeKey::name), node_setting_checks(),
                               "node_setting_checks() in tests/app/setting_checks.cpp"};
   return table;
 }
 
 const KeyTable& consumer_group_table() {
-  static const KeyTable table{names_in(broker::group_keys(), &broker::ConsumerGroupKey::name),
+  static const KeyTable table{names_in(catalog::group_keys(), &catalog::ConsumerGroupKey::name),
                               consumer_group_setting_checks(),
                               "consumer_group_setting_checks() in tests/app/setting_checks.cpp"};
   return table;
@@ -160,15 +160,15 @@ TEST_P(ConfigKeyWiring, reaches_its_component) {
 }
 
 TEST_P(NodeSettingWiring, reaches_its_component) {
-  check_setting(node_table(), broker::kResourceBroker, GetParam());
+  check_setting(node_table(), catalog::kResourceBroker, GetParam());
 }
 
 TEST_P(ConsumerGroupSettingWiring, reaches_its_component) {
-  check_setting(consumer_group_table(), broker::kResourceGroup, GetParam());
+  check_setting(consumer_group_table(), catalog::kResourceGroup, GetParam());
 }
 
 TEST_P(TopicSettingWiring, reaches_its_component) {
-  check_setting(topic_table(), broker::kResourceTopic, GetParam());
+  check_setting(topic_table(), catalog::kResourceTopic, GetParam());
 }
 
 INSTANTIATE_TEST_SUITE_P(, ConfigKeyWiring, testing::ValuesIn(config_table().all()), test_name);

@@ -10,7 +10,7 @@
 namespace esc::broker {
 namespace {
 
-using Operation = ConfigChange::Operation;
+using Operation = catalog::ConfigChange::Operation;
 
 // The number of admin request layouts added since feature level 3.
 constexpr std::size_t kOwnLayouts = 5;
@@ -21,10 +21,10 @@ struct Layout {
   bool replace = false;
   std::int16_t replication_factor = -1;
   std::int32_t partitions = -1;
-  replica::TopicId id{};
+  TopicId id{};
   std::string name{};
-  TopicOverrides settings{};
-  std::vector<ConfigChange> changes{};
+  catalog::TopicOverrides settings{};
+  std::vector<catalog::ConfigChange> changes{};
 
   [[nodiscard]] std::vector<std::byte> bytes() const {
     std::vector<std::byte> out;
@@ -41,7 +41,7 @@ struct Layout {
       writer.text(value);
     }
     writer.number(static_cast<std::uint32_t>(changes.size()));
-    for (const ConfigChange& change : changes) {
+    for (const catalog::ConfigChange& change : changes) {
       writer.number(static_cast<std::uint8_t>(change.operation));
       writer.text(change.key);
       writer.text(change.value);
@@ -51,24 +51,26 @@ struct Layout {
 };
 
 TEST(OrderCodec, each_order_travels_as_released_nodes_know_it_and_arrives_as_it_was_given) {
-  const replica::TopicId id{std::byte{7}, std::byte{1}};
-  const SettingsChange wanted{.changes = {{Operation::set, "a", "1"}, {Operation::subtract, "b", "2"}},
-                              .replaces_all = true};
+  const TopicId id{std::byte{7}, std::byte{1}};
+  const catalog::SettingsChange wanted{
+      .changes = {{Operation::set, "a", "1"}, {Operation::subtract, "b", "2"}}, .replaces_all = true};
   const auto as_wanted = [&](std::uint8_t kind, std::string name) {
     return Layout{.kind = kind, .replace = true, .name = std::move(name), .changes = wanted.changes};
   };
-  const std::vector<std::pair<CatalogRequest::Asked, Layout>> admin_requests = {
-      {CreateTopic{.topic = "t", .partitions = 5, .replication_factor = 3, .settings = {{"k", "v"}}},
+  const std::vector<std::pair<catalog::CatalogRequest::Asked, Layout>> admin_requests = {
+      {catalog::CreateTopic{.topic = "t", .partitions = 5, .replication_factor = 3, .settings = {{"k", "v"}}},
        {.kind = 0, .replication_factor = 3, .partitions = 5, .name = "t", .settings = {{"k", "v"}}}},
-      {DeleteTopic{.topic = "t"}, {.kind = 1, .name = "t"}},
-      {DeleteTopic{.id = id}, {.kind = 1, .id = id}},
-      {AddPartitions{.topic = "t", .total = 9}, {.kind = 2, .partitions = 9, .name = "t"}},
-      {ConfigureTopic{.topic = "t", .wanted = wanted}, as_wanted(3, "t")},
-      {ConfigureOwner{.owner = {replica::SettingsOwner::kNode, "2"}, .wanted = wanted}, as_wanted(4, "2")},
-      {ConfigureOwner{.owner = {replica::SettingsOwner::kGroup, "g"}, .wanted = wanted}, as_wanted(5, "g")},
-      {ChooseLeader{.topic = "t", .partition = 4, .nodes = {NodeId(3), NodeId(1)}},
+      {catalog::DeleteTopic{.topic = "t"}, {.kind = 1, .name = "t"}},
+      {catalog::DeleteTopic{.id = id}, {.kind = 1, .id = id}},
+      {catalog::AddPartitions{.topic = "t", .total = 9}, {.kind = 2, .partitions = 9, .name = "t"}},
+      {catalog::ConfigureTopic{.topic = "t", .wanted = wanted}, as_wanted(3, "t")},
+      {catalog::ConfigureOwner{.owner = {catalog::SettingsOwner::kNode, "2"}, .wanted = wanted},
+       as_wanted(4, "2")},
+      {catalog::ConfigureOwner{.owner = {catalog::SettingsOwner::kGroup, "g"}, .wanted = wanted},
+       as_wanted(5, "g")},
+      {catalog::ChooseLeader{.topic = "t", .partition = 4, .nodes = {NodeId(3), NodeId(1)}},
        {.kind = 6, .partitions = 4, .name = "t", .settings = {{"0", "3"}, {"1", "1"}}}},
-      {RaiseRaftGroupCount{.groups = 6}, {.kind = 7, .partitions = 6}}};
+      {catalog::RaiseRaftGroupCount{.groups = 6}, {.kind = 7, .partitions = 6}}};
   std::set<std::size_t> types;
   for (const auto& [asked, layout] : admin_requests) {
     types.insert(asked.index());
@@ -81,7 +83,7 @@ TEST(OrderCodec, each_order_travels_as_released_nodes_know_it_and_arrives_as_it_
     ASSERT_TRUE(got.has_value() && reader.at_end()) << int{layout.kind};
     EXPECT_EQ(got->asked, asked) << int{layout.kind};
   }
-  EXPECT_EQ(types.size() + kOwnLayouts, std::variant_size_v<CatalogRequest::Asked>)
+  EXPECT_EQ(types.size() + kOwnLayouts, std::variant_size_v<catalog::CatalogRequest::Asked>)
       << "each order needs a row here";
 }
 
@@ -138,30 +140,30 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
   std::vector<std::byte> groups;
   ByteWriter of_groups(groups);
   of_groups.number(std::uint8_t{13});
-  write_fields(of_groups, ChangeUser{.name = "u"});
+  write_fields(of_groups, catalog::ChangeUser{.name = "u"});
   for (const char* const name : {"a", "b"}) {
     of_groups.number(std::uint32_t{1});
     of_groups.text(name);
   }
-  const std::vector<std::pair<CatalogRequest::Asked, std::vector<std::byte>>> admin_requests = {
-      {ChangeUser{.name = "u",
-                  .existing = ChangeUser::Existing::rejected,
-                  .administrator = FlagChange::yes,
-                  .credentials = {{.hash = auth::Hash::sha_256,
-                                   .iterations = 4096,
-                                   .salt = "salt",
-                                   .stored_key = "stored",
-                                   .server_key = "server"}},
-                  .removed = {auth::Hash::sha_512},
-                  .former_until = 7},
+  const std::vector<std::pair<catalog::CatalogRequest::Asked, std::vector<std::byte>>> admin_requests = {
+      {catalog::ChangeUser{.name = "u",
+                           .existing = catalog::ChangeUser::Existing::rejected,
+                           .administrator = catalog::FlagChange::yes,
+                           .credentials = {{.hash = auth::Hash::sha_256,
+                                            .iterations = 4096,
+                                            .salt = "salt",
+                                            .stored_key = "stored",
+                                            .server_key = "server"}},
+                           .removed = {auth::Hash::sha_512},
+                           .former_until = 7},
        change},
-      {RemoveUser{.name = "u"}, removal},
-      {ChangeAcls{.added = {rule}}, rules},
-      {ChangeQuota{.entity = {.named = replica::QuotaEntity::kUser, .user = "u"},
-                   .changes = {{.key = "k", .value = 1, .removed = true}}},
+      {catalog::RemoveUser{.name = "u"}, removal},
+      {catalog::ChangeAcls{.added = {rule}}, rules},
+      {catalog::ChangeQuota{.entity = {.named = catalog::QuotaEntity::kUser, .user = "u"},
+                            .changes = {{.key = "k", .value = 1, .removed = true}}},
        quota},
-      {EndSession{.user = "u", .session = 7}, logout},
-      {ChangeUser{.name = "u", .groups_removed = {"a"}, .groups_added = {"b"}}, groups}};
+      {catalog::EndSession{.user = "u", .session = 7}, logout},
+      {catalog::ChangeUser{.name = "u", .groups_removed = {"a"}, .groups_added = {"b"}}, groups}};
   ASSERT_EQ(admin_requests.size(), kOwnLayouts + 1) << "ChangeUser has two";
   for (const auto& [asked, bytes] : admin_requests) {
     std::vector<std::byte> sent;
@@ -201,16 +203,16 @@ TEST(OrderCodec, an_order_of_a_later_release_or_a_broken_one_is_none) {
 }
 
 TEST(OrderCodec, an_outcome_arrives_with_what_the_order_left_open) {
-  const AdminOutcome outcome{.code = wire::ErrorCode::invalid_config,
-                             .message = std::string(600, 'm'),
-                             .id = {std::byte{9}},
-                             .partitions = 12,
-                             .topic = "t"};
+  const catalog::AdminOutcome outcome{.code = wire::ErrorCode::invalid_config,
+                                      .message = std::string(600, 'm'),
+                                      .id = {std::byte{9}},
+                                      .partitions = 12,
+                                      .topic = "t"};
   std::vector<std::byte> sent;
   ByteWriter writer(sent);
   encode(outcome, writer);
   ByteReader reader(sent);
-  const AdminOutcome got = decode_outcome(reader);
+  const catalog::AdminOutcome got = decode_outcome(reader);
   EXPECT_TRUE(reader.at_end());
   EXPECT_EQ(got.code, outcome.code);
   EXPECT_EQ(got.message, std::string(512, 'm')) << "a long one is cut";

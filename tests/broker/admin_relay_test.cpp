@@ -13,7 +13,7 @@ namespace esc::broker {
 namespace {
 
 using wire::ErrorCode;
-using Operation = ConfigChange::Operation;
+using Operation = catalog::ConfigChange::Operation;
 
 using Sent = peer::test::RpcNode::Sent;
 
@@ -47,18 +47,19 @@ struct RelayNode : peer::test::RpcNode {
   AdminRelay relay;
 };
 
-CatalogRequest retention(std::string topic, std::string value = "60000") {
-  return {ConfigureTopic{.topic = std::move(topic),
-                         .wanted = {{{Operation::set, "retention.ms", std::move(value)},
-                                     {Operation::append, "cleanup.policy", "compact"}}}}};
+catalog::CatalogRequest retention(std::string topic, std::string value = "60000") {
+  return {catalog::ConfigureTopic{.topic = std::move(topic),
+                                  .wanted = {{{Operation::set, "retention.ms", std::move(value)},
+                                              {Operation::append, "cleanup.policy", "compact"}}}}};
 }
 
-CatalogRequest creation(std::string topic) {
-  return {CreateTopic{.topic = std::move(topic), .partitions = 7, .settings = {{"retention.bytes", "1000"}}}};
+catalog::CatalogRequest creation(std::string topic) {
+  return {catalog::CreateTopic{
+      .topic = std::move(topic), .partitions = 7, .settings = {{"retention.bytes", "1000"}}}};
 }
 
 // Outlives every relay that has it.
-AdminCall* call_of(std::vector<CatalogRequest> admin_requests) {
+AdminCall* call_of(std::vector<catalog::CatalogRequest> admin_requests) {
   static std::vector<std::unique_ptr<AdminCall>> kept;
   kept.push_back(std::make_unique<AdminCall>());
   kept.back()->admin_requests = std::move(admin_requests);
@@ -66,7 +67,7 @@ AdminCall* call_of(std::vector<CatalogRequest> admin_requests) {
 }
 
 // A client asks for these at the node, which has had its first turn with them.
-AdminCall* ask(RelayNode& node, std::vector<CatalogRequest> admin_requests) {
+AdminCall* ask(RelayNode& node, std::vector<catalog::CatalogRequest> admin_requests) {
   AdminCall* const call = call_of(std::move(admin_requests));
   node.relay.take(*call, node.view.now);
   node.turn();
@@ -80,7 +81,7 @@ void apply_change(RelayNode& asker, RelayNode& leader, ErrorCode code, Index ind
   ASSERT_EQ(asked.service.kind, kServiceAdmin);
   const auto call = leader.accept(asked.service.tag, asked.payload);
   ASSERT_NE(call, nullptr);
-  for (CatalogRequest& admin_request : call->admin_requests) {
+  for (catalog::CatalogRequest& admin_request : call->admin_requests) {
     admin_request.reject(code, code != ErrorCode::none ? "for a reason" : "");
   }
   call->last_index = index;
@@ -236,7 +237,8 @@ TEST(AdminRelay, an_old_leader_has_the_time_to_outwait_leases_when_it_has_locked
   RelayNode node;
   RelayNode leader;
   node.sure = true;
-  AdminCall* const call = ask(node, {{ChangeUser{.name = "mallory", .locked = FlagChange::yes}}});
+  AdminCall* const call =
+      ask(node, {{catalog::ChangeUser{.name = "mallory", .locked = catalog::FlagChange::yes}}});
   node.view.leader = NodeId(3);
   node.turn();
   node.turn(AuthorizationLease::kOver);
@@ -349,7 +351,7 @@ TEST(AdminRelay, what_was_refused_here_is_not_asked_of_the_leader) {
 TEST(AdminRelay, more_orders_than_a_message_has_room_for_go_in_several) {
   RelayNode node;
   RelayNode leader;
-  std::vector<CatalogRequest> admin_requests;
+  std::vector<catalog::CatalogRequest> admin_requests;
   for (std::size_t i = 0; i <= AdminRelay::kAdminRequestsMax; ++i)
     admin_requests.push_back(retention(std::to_string(i)));
   admin_requests.push_back(retention("large", std::string(2'000'000, '1')));

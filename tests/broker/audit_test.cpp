@@ -78,7 +78,7 @@ TEST(Audit, names_the_operation_and_resource_type_of_an_acl) {
   World world(1, options, 8 * kMiB, written.logger.source("core0"));
   const auth::Acl acl{auth::ResourceType::topic, auth::PatternType::literal, "t", "User:ann", "*",
                       auth::Operation::read,     auth::Permission::allow};
-  const std::array admin_requests = {CatalogRequest{.asked = ChangeAcls{.added = {acl}}}};
+  const std::array admin_requests = {catalog::CatalogRequest{.asked = catalog::ChangeAcls{.added = {acl}}}};
   audit_admin_requests(world.broker->context(), {.principal = "User:root"}, admin_requests);
   EXPECT_EQ(written.count("allow User:ann at * operation Read resource Topic"), 1u) << written.text();
 }
@@ -88,11 +88,11 @@ TEST(Audit, says_for_whom_quotas_have_changed) {
   BrokerOptions options;
   options.audit = true;
   World world(1, options, 8 * kMiB, written.logger.source("core0"));
-  const ChangeQuota change{
-      .entity = {.named = replica::QuotaEntity::kUser | replica::QuotaEntity::kClient, .user = "ann"},
+  const catalog::ChangeQuota change{
+      .entity = {.named = catalog::QuotaEntity::kUser | catalog::QuotaEntity::kClient, .user = "ann"},
       .changes = {{.key = "consumer_byte_rate", .removed = true},
                   {.key = "producer_byte_rate", .value = 5e6}}};
-  const std::array admin_requests = {CatalogRequest{.asked = change}};
+  const std::array admin_requests = {catalog::CatalogRequest{.asked = change}};
   audit_admin_requests(world.broker->context(), {.principal = "User:root"}, admin_requests);
   EXPECT_EQ(written.count("name=\"user ann client-id *\" detail=\"consumer_byte_rate removed "
                           "producer_byte_rate=5000000\""),

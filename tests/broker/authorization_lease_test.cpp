@@ -2,7 +2,7 @@
 // revocation_model_test.cpp.
 #include "../../src/broker/admin/authorization_lease.h"
 
-#include "../../src/broker/settings/node_settings.h"
+#include "esc/catalog/node_settings.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/delete_acls.h"
@@ -76,8 +76,9 @@ struct CutOff : testing::Test {
     world.broker->context().cluster().set_level(kFeatureLevelMax);
     world.broker->adopt({.listener = ListenerId{1}});
   }
-  void set(replica::Settings settings) {
-    world.apply_metadata(replica::SetSettings{settings_of_all_nodes(), std::move(settings)});
+  void set(catalog::Settings settings) {
+    world.apply_metadata(
+        catalog::command::SetSettings{catalog::settings_of_all_nodes(), std::move(settings)});
   }
   // Sends a request that requires an administrator or a matching ACL.
   void ask(std::uint32_t connection) {
@@ -228,11 +229,12 @@ struct BatchOnItsWay : testing::Test {
     ASSERT_TRUE(world.turn_until([&] { return world.broker->context().knows_authorization(); }));
     world.set_cores(2);
   }
-  void set(replica::Settings settings) {
-    world.apply_metadata(replica::SetSettings{settings_of_all_nodes(), std::move(settings)});
+  void set(catalog::Settings settings) {
+    world.apply_metadata(
+        catalog::command::SetSettings{catalog::settings_of_all_nodes(), std::move(settings)});
   }
   void allow(const std::string& principal, auth::Operation operation) {
-    replica::ChangeAcls change;
+    catalog::command::ChangeAcls change;
     change.added.push_back({.type = auth::ResourceType::topic,
                             .pattern = auth::PatternType::literal,
                             .resource = "*",
@@ -260,9 +262,9 @@ TEST_F(BatchOnItsWay, is_stored_whatever_others_may_do_now) {
   allow("User:ann", auth::Operation::write);
   EXPECT_EQ(world.produced().error_code, ErrorCode::none);
   send_batch();
-  replica::User bob;
+  catalog::User bob;
   bob.name = "bob";
-  world.apply_metadata(replica::SetUser{bob});
+  world.apply_metadata(catalog::command::SetUser{bob});
   EXPECT_EQ(world.produced().error_code, ErrorCode::none);
   send_batch();
   set({{"kafka.rights", "on"}, {"num.partitions", "3"}});

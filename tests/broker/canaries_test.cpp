@@ -2,8 +2,8 @@
 #include <array>
 #include <string>
 
-#include "../../src/broker/settings/node_settings.h"
 #include "esc/auth/acl.h"
+#include "esc/catalog/node_settings.h"
 #include "esc/wire/api/node_status.h"
 #include "world.h"
 
@@ -126,15 +126,16 @@ TEST(Canaries, tell_nothing_to_who_has_lost_the_right_meanwhile) {
                         .host = "*",
                         .operation = auth::Operation::describe,
                         .permission = auth::Permission::allow};
-  world.apply_metadata(replica::SetSettings{settings_of_all_nodes(), {{"kafka.rights", "on"}}});
-  world.apply_metadata(replica::ChangeAcls{.removed = {}, .added = {right}});
+  world.apply_metadata(
+      catalog::command::SetSettings{catalog::settings_of_all_nodes(), {{"kafka.rights", "on"}}});
+  world.apply_metadata(catalog::command::ChangeAcls{.removed = {}, .added = {right}});
   ASSERT_TRUE(world.turn_until([&] { return context.knows_authorization(); }));
   expect_stored(world.call<Status>(question(), 0));
   world.disk.stall_until(world.clock.now() + kSecond);
   world.ask(question(5000), 0);
   world.turn_for(10 * kMillisecond);
   ASSERT_FALSE(world.answered());
-  world.apply_metadata(replica::ChangeAcls{.removed = {right}, .added = {}});
+  world.apply_metadata(catalog::command::ChangeAcls{.removed = {right}, .added = {}});
   ASSERT_TRUE(world.turn_until([&] { return world.answered(); }));
   const auto rejected = world.answer<Status>(0);
   EXPECT_EQ(rejected.error_code, ErrorCode::cluster_authorization_failed);

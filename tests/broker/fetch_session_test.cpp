@@ -92,7 +92,7 @@ SessionResponse receive(World& world, std::int16_t version = 12) {
   for (const auto& topic : response.responses) {
     std::string name(topic.topic);
     if (version >= 13) {
-      const TopicView* view = world.broker->context().cluster().find(replica::TopicId(topic.topic_id.bytes));
+      const TopicView* view = world.broker->context().cluster().find(TopicId(topic.topic_id.bytes));
       if (view != nullptr) name = view->topic->name;
     }
     EXPECT_NE(name, last) << "a topic is named once";

@@ -26,8 +26,8 @@ constexpr ListenerId kSocket{3};
 constexpr ListenerId kCertified{4};   // needs a login, and takes certificates
 constexpr ListenerId kRestricted{5};  // offers only PLAIN, and takes the URI of a certificate
 
-replica::User user(std::string_view name, std::string_view password = kPassword) {
-  replica::User made{.name = std::string(name), .administrator = false, .locked = false, .credentials = {}};
+catalog::User user(std::string_view name, std::string_view password = kPassword) {
+  catalog::User made{.name = std::string(name), .administrator = false, .locked = false, .credentials = {}};
   for (const Hash hash : {Hash::sha_256, Hash::sha_512})
     made.credentials.push_back(auth::derive(hash, password, "salt of sixteen!", auth::kIterationsMin));
   return made;
@@ -55,7 +55,7 @@ BrokerOptions with_logins() {
 struct LoggingIn : ::testing::Test {
   LoggingIn() {
     world.lead_with_topic("orders", 1);
-    world.apply_metadata(replica::SetUser{user("ann")});
+    world.apply_metadata(catalog::command::SetUser{user("ann")});
   }
 
   // From here on everything is asked by a new connection.
@@ -133,10 +133,10 @@ TEST_F(LoggingIn, works_by_each_mechanism) {
 }
 
 TEST_F(LoggingIn, by_the_password_before_is_possible_while_that_counts) {
-  replica::User ann = user("ann", "new");
+  catalog::User ann = user("ann", "new");
   for (const auth::Credential& credential : user("ann").credentials)
     ann.former.push_back({.credential = credential, .ends_ms = world.time() + 3'600'000});
-  world.apply_metadata(replica::SetUser{ann});
+  world.apply_metadata(catalog::command::SetUser{ann});
   const auto code = [this](std::string_view mechanism, std::string_view password) {
     dial(kPrivate);
     return log_in(mechanism, "ann", password);
@@ -148,7 +148,7 @@ TEST_F(LoggingIn, by_the_password_before_is_possible_while_that_counts) {
     EXPECT_EQ(code(mechanism, "neither"), ErrorCode::sasl_authentication_failed);
   }
   for (auth::FormerCredential& former : ann.former) former.ends_ms = world.time();
-  world.apply_metadata(replica::SetUser{ann});
+  world.apply_metadata(catalog::command::SetUser{ann});
   for (const std::string_view mechanism : {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"}) {
     SCOPED_TRACE(mechanism);
     EXPECT_EQ(code(mechanism, kPassword), ErrorCode::sasl_authentication_failed);
@@ -159,10 +159,10 @@ TEST_F(LoggingIn, by_the_password_before_is_possible_while_that_counts) {
 TEST_F(LoggingIn, a_session_expires_with_the_old_password_that_it_used) {
   for (const std::string_view mechanism : {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"}) {
     SCOPED_TRACE(mechanism);
-    replica::User ann = user("ann", "new");
+    catalog::User ann = user("ann", "new");
     for (const auth::Credential& credential : user("ann").credentials)
       ann.former.push_back({.credential = credential, .ends_ms = world.time() + 1'000});
-    world.apply_metadata(replica::SetUser{ann});
+    world.apply_metadata(catalog::command::SetUser{ann});
     dial(kPrivate);
     ASSERT_EQ(log_in(mechanism, "ann", "new"), ErrorCode::none);
     EXPECT_EQ(session_lifetime_ms, 0);
@@ -201,9 +201,9 @@ TEST_F(LoggingIn, passwords_pass_only_where_nobody_else_can_read) {
 }
 
 TEST_F(LoggingIn, a_refusal_does_not_tell_why_and_ends_the_connection) {
-  replica::User locked = user("bob");
+  catalog::User locked = user("bob");
   locked.locked = true;
-  world.apply_metadata(replica::SetUser{locked});
+  world.apply_metadata(catalog::command::SetUser{locked});
   struct Try {
     std::string_view name;
     std::string_view password;
@@ -304,7 +304,7 @@ TEST_F(LoggingIn, works_with_bare_tokens_after_handshake_0) {
       EXPECT_EQ(count_topics(), 1u);
     }
   }
-  world.apply_metadata(replica::SetUser{user("a", "b")});
+  world.apply_metadata(catalog::command::SetUser{user("a", "b")});
   dial(kPrivate);
   EXPECT_EQ(choose("GSSAPI", 0).error_code, ErrorCode::unsupported_sasl_mechanism);
   EXPECT_EQ(choose("PLAIN", 0).error_code, ErrorCode::none);
@@ -362,7 +362,7 @@ TEST(ScramNonces, differ_between_starts_with_the_same_seed) {
 }
 
 TEST_F(LoggingIn, again_is_possible_as_the_same_user_by_the_same_mechanism) {
-  world.apply_metadata(replica::SetUser{user("bob")});
+  world.apply_metadata(catalog::command::SetUser{user("bob")});
   dial(kPrivate);
   EXPECT_EQ(log_in("SCRAM-SHA-256", "ann"), ErrorCode::none);
   EXPECT_EQ(log_in("SCRAM-SHA-256", "ann"), ErrorCode::none);
@@ -372,16 +372,16 @@ TEST_F(LoggingIn, again_is_possible_as_the_same_user_by_the_same_mechanism) {
 }
 
 TEST_F(LoggingIn, ends_with_the_user) {
-  replica::User locked = user("ann");
+  catalog::User locked = user("ann");
   locked.locked = true;
-  for (const replica::CatalogCommand& change :
-       {replica::CatalogCommand(replica::DeleteUser{"ann"}),
-        replica::CatalogCommand(replica::SetUser{locked}),
-        replica::CatalogCommand(replica::SetUser{user("ann", "another password")})}) {
-    world.apply_metadata(replica::SetUser{user("ann")});
+  for (const catalog::CatalogCommand& change :
+       {catalog::CatalogCommand(catalog::command::DeleteUser{"ann"}),
+        catalog::CatalogCommand(catalog::command::SetUser{locked}),
+        catalog::CatalogCommand(catalog::command::SetUser{user("ann", "another password")})}) {
+    world.apply_metadata(catalog::command::SetUser{user("ann")});
     dial(kPublic);
     EXPECT_EQ(log_in("SCRAM-SHA-256", "ann"), ErrorCode::none);
-    world.apply_metadata(replica::SetUser{user("bob")});
+    world.apply_metadata(catalog::command::SetUser{user("bob")});
     world.turn();
     EXPECT_FALSE(closed()) << "that was another user";
     world.apply_metadata(change);
@@ -404,7 +404,7 @@ TEST_F(LoggingIn, whose_user_is_deleted_gets_the_answers_that_are_owed) {
   world.ask(request, 11, connection);
   world.turn_for(100 * kMillisecond);
   ASSERT_FALSE(world.answered());
-  world.apply_metadata(replica::DeleteUser{"ann"});
+  world.apply_metadata(catalog::command::DeleteUser{"ann"});
   world.turn_for(50 * kMillisecond);
   ASSERT_TRUE(world.answered());
   EXPECT_FALSE(closed()) << "the client has to read the response";
@@ -418,15 +418,15 @@ TEST_F(LoggingIn, nodes_may_act_for_users_and_users_for_nobody) {
   EXPECT_EQ(log_in("SCRAM-SHA-256", kNode, kPassword, "ann"), ErrorCode::none);
   EXPECT_EQ(client().principal, "User:ann");
   world.turn();  // no response is pending
-  world.apply_metadata(replica::DeleteUser{"ann"});
+  world.apply_metadata(catalog::command::DeleteUser{"ann"});
   world.turn();
   EXPECT_TRUE(closed());
 
   dial(kPrivate);
   EXPECT_EQ(log_in("PLAIN", kNode, kPassword, "ann"), ErrorCode::sasl_authentication_failed)
       << "the user is deleted";
-  world.apply_metadata(replica::SetUser{user("ann")});
-  world.apply_metadata(replica::SetUser{user("bob")});
+  world.apply_metadata(catalog::command::SetUser{user("ann")});
+  world.apply_metadata(catalog::command::SetUser{user("bob")});
   dial(kPrivate);
   EXPECT_EQ(log_in("PLAIN", "bob", kPassword, "ann"), ErrorCode::sasl_authentication_failed);
   dial(kPrivate);
@@ -486,9 +486,9 @@ TEST_F(LoggingIn, a_proof_that_a_node_sent_in_plaintext_is_accepted_only_on_a_pl
 }
 
 TEST_F(LoggingIn, administrators_are_those_of_the_catalog_and_of_the_socket) {
-  replica::User root = user("root");
+  catalog::User root = user("root");
   root.administrator = true;
-  world.apply_metadata(replica::SetUser{root});
+  world.apply_metadata(catalog::command::SetUser{root});
   dial(kPublic);
   EXPECT_EQ(log_in("SCRAM-SHA-256", "root"), ErrorCode::none);
   EXPECT_TRUE(client().administrator);
@@ -505,9 +505,9 @@ TEST_F(LoggingIn, is_done_by_who_shows_a_certificate) {
   EXPECT_EQ(client().principal, "User:billing") << "nobody has made this user";
   EXPECT_FALSE(client().administrator);
 
-  replica::User root = user("root");
+  catalog::User root = user("root");
   root.administrator = true;
-  world.apply_metadata(replica::SetUser{root});
+  world.apply_metadata(catalog::command::SetUser{root});
   dial_with_certificate(auth::test::subject_of("root"));
   EXPECT_EQ(count_topics(), 1u);
   EXPECT_TRUE(client().administrator);
@@ -520,9 +520,9 @@ TEST_F(LoggingIn, is_done_by_who_shows_a_certificate) {
 }
 
 TEST_F(LoggingIn, fails_for_certificates_that_stand_for_nobody) {
-  replica::User locked = user("bob");
+  catalog::User locked = user("bob");
   locked.locked = true;
-  world.apply_metadata(replica::SetUser{locked});
+  world.apply_metadata(catalog::command::SetUser{locked});
   using auth::test::attribute, auth::test::part, auth::test::subject_of;
   using auth::test::kCommonName, auth::test::kOrganization;
   for (const std::string& subject :
@@ -580,19 +580,19 @@ TEST_F(LoggingIn, by_another_mechanism_works_only_for_nodes) {
 }
 
 TEST_F(LoggingIn, by_a_certificate_ends_with_what_the_user_may_do) {
-  replica::User locked = user("ann");
+  catalog::User locked = user("ann");
   locked.locked = true;
-  replica::User root = user("ann");
+  catalog::User root = user("ann");
   root.administrator = true;
-  for (const replica::User& changed : {locked, root}) {
-    world.apply_metadata(replica::SetUser{user("ann")});
+  for (const catalog::User& changed : {locked, root}) {
+    world.apply_metadata(catalog::command::SetUser{user("ann")});
     dial_with_certificate(auth::test::subject_of("ann"));
     EXPECT_EQ(count_topics(), 1u);
-    world.apply_metadata(replica::SetUser{user("ann", "another password")});
-    world.apply_metadata(replica::DeleteUser{"ann"});
+    world.apply_metadata(catalog::command::SetUser{user("ann", "another password")});
+    world.apply_metadata(catalog::command::DeleteUser{"ann"});
     world.turn();
     EXPECT_FALSE(closed()) << "a certificate needs neither password nor user";
-    world.apply_metadata(replica::SetUser{changed});
+    world.apply_metadata(catalog::command::SetUser{changed});
     world.turn();
     EXPECT_TRUE(closed());
   }
@@ -624,7 +624,7 @@ TEST_F(LoggingIn, counts_for_nothing_that_has_waited_when_the_user_is_gone) {
   world.ask(wire::MetadataRequest{}, 12, connection);
   world.turn_for(10 * kMillisecond);
   EXPECT_FALSE(world.answered());
-  world.apply_metadata(replica::DeleteUser{"ann"});
+  world.apply_metadata(catalog::command::DeleteUser{"ann"});
   world.broker->context().set_catalog_current(true);
   world.turn_for(10 * kMillisecond);
   EXPECT_FALSE(world.answered());

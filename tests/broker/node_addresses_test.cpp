@@ -10,30 +10,30 @@ namespace esc::broker {
 namespace {
 
 // Node N lives at 10.0.0.N.
-replica::NodeRecord living(std::uint32_t id, std::uint32_t at) {
+NodeRecord living(std::uint32_t id, std::uint32_t at) {
   const std::string host = "10.0.0." + std::to_string(at);
   return {.node = NodeId(id), .host = host, .port = 9092, .peer_host = host, .peer_port = 9192};
 }
 
 struct Homes : testing::Test {
-  void notify(const replica::NodeRecord& home) {
+  void notify(const NodeRecord& home) {
     std::vector<std::byte> payload;
     ByteWriter writer(payload);
-    write_fields(writer, replica::NodeList{.nodes = {home}, .removed = {}});
+    write_fields(writer, NodeList{.nodes = {home}, .removed = {}});
     homes.on_report(home.node, payload);
   }
   // By node, the last part of where it lives.
   std::string settled(FeatureLevel level = kFeatureLevelMax) {
-    replica::NodeList after = list;
+    NodeList after = list;
     rejected.clear();
     for (const auto& each : homes.settle(after, level, [&](NodeId node) { return here.contains(node); }))
       rejected += std::to_string(each.node.value()) + ": " + each.why + "; ";
     std::string text;
-    for (const replica::NodeRecord& node : after.nodes) text += node.host.substr(7) + " ";
+    for (const NodeRecord& node : after.nodes) text += node.host.substr(7) + " ";
     return text;
   }
   NodeAddresses homes{living(1, 1)};
-  replica::NodeList list{.nodes = {living(1, 1), living(2, 2), living(3, 3)}, .removed = {}};
+  NodeList list{.nodes = {living(1, 1), living(2, 2), living(3, 3)}, .removed = {}};
   std::set<NodeId> here{NodeId(1), NodeId(2), NodeId(3)};
   std::string rejected;
 };
@@ -46,7 +46,7 @@ TEST_F(Homes, follow_what_each_node_says_of_itself) {
   homes.on_report(NodeId(3), {});
   std::vector<std::byte> of_another;
   ByteWriter writer(of_another);
-  write_fields(writer, replica::NodeList{.nodes = {living(2, 8)}, .removed = {}});
+  write_fields(writer, NodeList{.nodes = {living(2, 8)}, .removed = {}});
   homes.on_report(NodeId(3), of_another);
   EXPECT_EQ(settled(), "1 7 3 ") << "nobody speaks for another";
   list.nodes[0] = living(1, 9);
@@ -81,12 +81,12 @@ TEST_F(Homes, two_nodes_may_change_places_and_who_is_refused_stays_in_the_way) {
 }
 
 TEST_F(Homes, nobody_can_connect_to_every_address_and_old_nodes_know_no_names) {
-  replica::NodeRecord anywhere = living(2, 2);
+  NodeRecord anywhere = living(2, 2);
   anywhere.host = "0.0.0.0";
   notify(anywhere);
   EXPECT_EQ(settled(), "1 2 3 ");
   EXPECT_NE(rejected, "");
-  replica::NodeRecord named = living(2, 7);
+  NodeRecord named = living(2, 7);
   named.peer_host = "events-2";
   notify(named);
   EXPECT_EQ(settled(kFeatureLevelFirst), "1 2 3 ");
@@ -109,13 +109,13 @@ TEST_F(Homes, are_told_until_the_list_has_them) {
   view.now += kSecond;
   EXPECT_TRUE(homes.next_update(view).empty());
   // Without a list only the leader knows what its file says.
-  const replica::NodeList none;
+  const NodeList none;
   view.list = &none;
   view.now += kSecond;
   EXPECT_FALSE(homes.next_update(view).empty());
   NodeAddresses leader(living(2, 2));
   leader.on_report(NodeId(1), next_update);
-  replica::NodeList remembered{.nodes = {living(1, 9), living(2, 2)}, .removed = {}};
+  NodeList remembered{.nodes = {living(1, 9), living(2, 2)}, .removed = {}};
   EXPECT_TRUE(leader.settle(remembered, kFeatureLevelMax, [](NodeId) { return true; }).empty());
   EXPECT_EQ(remembered.nodes[0], living(1, 1));
 }

@@ -116,7 +116,7 @@ TEST_F(Nodes, a_removed_one_is_gone_once_no_group_counts_it) {
 
 // As long as it counts somewhere, a removal can be taken back.
 TEST_F(Nodes, one_that_is_leaving_stays_when_it_is_added_again) {
-  replica::NodeList list;
+  NodeList list;
   for (std::uint32_t id = 1; id <= 3; ++id) {
     list.nodes.push_back({.node = NodeId(id),
                           .host = "host" + std::to_string(id),
@@ -127,7 +127,7 @@ TEST_F(Nodes, one_that_is_leaving_stays_when_it_is_added_again) {
   list.nodes[0].leaving = true;  // the only voter: it cannot go
   ASSERT_TRUE(world.groups[0]
                   ->append_command(logfmt::EntryKind::metadata, PartitionId(0),
-                                   replica::encode(replica::SetNodes{list}))
+                                   catalog::encode(catalog::command::SetNodes{list}))
                   .has_value());
   ASSERT_TRUE(world.turn_until([&] { return world.broker->context().cluster().nodes_version() > 0; }));
   world.turn_for(200 * kMillisecond);

@@ -91,8 +91,8 @@ struct WithQuotas : testing::Test {
     world.net.collected = static_cast<std::uint32_t>(world.net.connections() - 1);
   }
   // Charges the quota as another core would.
-  void use_elsewhere(QuotaKind kind, Nanos price, double rate) {
-    const replica::QuotaEntity user{.named = replica::QuotaEntity::kUser, .user = "ANONYMOUS"};
+  void use_elsewhere(catalog::QuotaKind kind, Nanos price, double rate) {
+    const catalog::QuotaEntity user{.named = catalog::QuotaEntity::kUser, .user = "ANONYMOUS"};
     quotas().add({{.of = {.kind = kind, .who = user}, .price = price, .rate = rate}});
   }
   void send_record(std::size_t bytes = kQuotaValueBytes, std::int16_t acks = -1) {
@@ -188,7 +188,7 @@ TEST_F(WithQuotas, a_consumer_over_its_rate_gets_records_and_its_neighbour_waits
 TEST_F(WithQuotas, what_is_used_on_another_core_counts_here) {
   set(kAnyUser, "producer_byte_rate", 1e6);
   EXPECT_EQ(produce(), 0);
-  use_elsewhere(QuotaKind::produced_bytes, 5 * kSecond, 1e6);
+  use_elsewhere(catalog::QuotaKind::produced_bytes, 5 * kSecond, 1e6);
   EXPECT_GT(produce(), 3'000);
 }
 
@@ -205,7 +205,7 @@ TEST_F(WithQuotas, a_producer_waits_for_the_whole_debt_until_the_quota_is_raised
 TEST_F(WithQuotas, consumers_get_nothing_until_a_long_debt_is_paid) {
   produce();
   set(kAnyUser, "consumer_byte_rate", kSlow);
-  use_elsewhere(QuotaKind::fetched_bytes, 100 * kSecond, kSlow);
+  use_elsewhere(catalog::QuotaKind::fetched_bytes, 100 * kSecond, kSlow);
   world.turn_for(2 * kSecond);
   connect();
   const auto response = fetch(1);
@@ -215,7 +215,7 @@ TEST_F(WithQuotas, consumers_get_nothing_until_a_long_debt_is_paid) {
 
 TEST_F(WithQuotas, request_time_holds_new_and_many_connections) {
   set(kAnyUser, "request_percentage", 10);
-  use_elsewhere(QuotaKind::request_time, 33 * kSecond, 10);
+  use_elsewhere(catalog::QuotaKind::request_time, 33 * kSecond, 10);
   connect();
   world.ask(wire::ApiVersionsRequest{}, 1, 1);
   world.turn_for(1500 * kMillisecond);
@@ -237,7 +237,7 @@ TEST_F(WithQuotas, a_producer_gains_nothing_by_reconnecting) {
 
 TEST_F(WithQuotas, produce_requests_are_rejected_while_the_backlog_is_too_long) {
   set(kAnyUser, "producer_byte_rate", kSlow);
-  use_elsewhere(QuotaKind::produced_bytes, 20 * Quotas::kBacklogMax, kSlow);
+  use_elsewhere(catalog::QuotaKind::produced_bytes, 20 * Quotas::kBacklogMax, kSlow);
   for (const std::size_t bytes : {kQuotaValueBytes, std::size_t{1'100'000}}) {  // whole and streamed
     connect();
     send_record(bytes);
@@ -255,7 +255,7 @@ TEST_F(WithQuotas, produce_requests_are_rejected_while_the_backlog_is_too_long) 
 
 TEST_F(WithQuotas, old_clients_cannot_create_topics_while_the_backlog_is_too_long) {
   set(kAnyUser, "controller_mutation_rate", 1);
-  use_elsewhere(QuotaKind::mutations, 2 * Quotas::kBacklogMax, 1);
+  use_elsewhere(catalog::QuotaKind::mutations, 2 * Quotas::kBacklogMax, 1);
   const std::array topics = {
       wire::CreateTopicsRequest::Topic{.name = "more", .num_partitions = 1, .replication_factor = -1}};
   wire::CreateTopicsRequest request;
@@ -269,7 +269,7 @@ TEST_F(WithQuotas, who_takes_too_much_time_waits_for_a_second_at_most) {
   const auto ask = [&] { return world.call<wire::ApiVersionsResponse>(wire::ApiVersionsRequest{}, 1); };
   EXPECT_EQ(ask().throttle_time_ms, 0);
   const auto& client = static_cast<const Connection&>(world.net.handler(0));
-  quotas().use(&client, QuotaKind::request_time, 100);  // a core for a second
+  quotas().use(&client, catalog::QuotaKind::request_time, 100);  // a core for a second
   EXPECT_EQ(ask().throttle_time_ms, 1'000);
 }
 

@@ -41,10 +41,10 @@ TEST_F(RaiseGroups, never_lowers_the_number_nor_takes_an_absurd_one) {
   EXPECT_EQ(raise(65), ErrorCode::invalid_request);
   EXPECT_NE(said.find("64 Raft groups at most"), std::string::npos) << said;
   EXPECT_EQ(world.broker->context().cluster().catalog().groups(),
-            (replica::RaftGroupCount{.groups = 4, .later = 2}));
+            (catalog::RaftGroupCount{.groups = 4, .later = 2}));
   ASSERT_EQ(raise(7), ErrorCode::none) << said;
   EXPECT_EQ(world.broker->context().cluster().catalog().groups(),
-            (replica::RaftGroupCount{.groups = 7, .later = 5}));
+            (catalog::RaftGroupCount{.groups = 7, .later = 5}));
 }
 
 TEST_F(RaiseGroups, the_status_shows_raft_groups_that_are_not_open_yet) {

@@ -45,7 +45,7 @@ struct StandardNames : WithRights {
         .responses[0]
         .error_code;
   }
-  replica::Settings stored() {
+  catalog::Settings stored() {
     return world.broker->context().cluster().catalog().settings_of({.type = kNodeSettings, .name = {}});
   }
 
@@ -54,12 +54,12 @@ struct StandardNames : WithRights {
 
 TEST_F(StandardNames, are_stored_under_the_released_name) {
   ASSERT_EQ(alter({{.name = "kafka.authorization", .value = "observe"}}), ErrorCode::none);
-  EXPECT_EQ(stored(), (replica::Settings{{"kafka.rights", "observe"}}));
+  EXPECT_EQ(stored(), (catalog::Settings{{"kafka.rights", "observe"}}));
   ASSERT_EQ(alter({{.name = "kafka.authorization", .config_operation = kDeleteOperation, .value = {}}}),
             ErrorCode::none);
   EXPECT_TRUE(stored().empty());
   ASSERT_EQ(replace_all("kafka.when_isolated", "serve", kAdministrator), ErrorCode::none);
-  EXPECT_EQ(stored(), (replica::Settings{{"kafka.cut_off", "serve"}}));
+  EXPECT_EQ(stored(), (catalog::Settings{{"kafka.cut_off", "serve"}}));
 }
 
 TEST_F(StandardNames, require_an_administrator) {
@@ -89,7 +89,7 @@ TEST_F(StandardNames, appear_in_errors) {
 
 TEST(StandardNamesDescribed, only_if_the_request_lists_them) {
   BrokerOptions options;
-  options.authorization = AuthorizationMode::observe;
+  options.authorization = catalog::AuthorizationMode::observe;
   options.file_settings = {{.key = "groups", .value = "6", .unless_set = "0"}};
   World world(1, options);
   world.lead();

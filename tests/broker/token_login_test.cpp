@@ -164,7 +164,7 @@ TEST_F(LoggingInByToken, with_a_wrong_one_is_refused_once_the_client_knows_why) 
 TEST_F(LoggingInByToken, names_nobody_whom_the_cluster_knows) {
   dial(kPrivateListener);
   EXPECT_EQ(log_in(token("admin")), ErrorCode::none);
-  world.apply_metadata(replica::SetUser{{.name = "admin", .administrator = true}});
+  world.apply_metadata(catalog::command::SetUser{{.name = "admin", .administrator = true}});
   world.turn();
   EXPECT_TRUE(closed()) << "the name is another one's now";
   dial(kPrivateListener);

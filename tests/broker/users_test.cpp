@@ -1,6 +1,6 @@
 // Tests the APIs that alter and describe users. These tests do not authenticate.
-#include "../../src/broker/admin/user_change.h"
 #include "esc/auth/credential.h"
+#include "esc/catalog/user_change.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/alter_user_scram_credentials.h"
 #include "esc/wire/api/describe_user_scram_credentials.h"
@@ -76,7 +76,7 @@ struct UsersAtFirst : testing::Test {
     }
     return outcomes;
   }
-  [[nodiscard]] const replica::User* find(std::string_view name) {
+  [[nodiscard]] const catalog::User* find(std::string_view name) {
     return world.broker->context().cluster().catalog().find_user(name);
   }
 
@@ -207,18 +207,19 @@ TEST_F(Users, keep_credentials_that_were_set_separately) {
 }
 
 TEST(UserChange, recognizes_the_credentials_of_an_older_esctl_by_their_salts) {
-  const auto credentials_left = [](std::size_t salt_bytes, replica::CredentialOrigin origin) {
-    replica::User user{.origin = origin};
+  const auto credentials_left = [](std::size_t salt_bytes, catalog::CredentialOrigin origin) {
+    catalog::User user{.origin = origin};
     for (const Hash hash : {Hash::sha_256, Hash::sha_512})
       user.credentials.push_back({hash, auth::kIterationsMin, std::string(salt_bytes, 's'), "old", "old"});
-    const ChangeUser change{.credentials = {{Hash::sha_512, auth::kIterationsMin, "salt", "new", "new"}}};
-    user = changed_user(user, change);
-    EXPECT_EQ(changed_user(user, change), user);
+    const catalog::ChangeUser change{
+        .credentials = {{Hash::sha_512, auth::kIterationsMin, "salt", "new", "new"}}};
+    user = catalog::changed_user(user, change);
+    EXPECT_EQ(catalog::changed_user(user, change), user);
     return user.credentials.size();
   };
-  EXPECT_EQ(credentials_left(auth::kSaltBytes, replica::CredentialOrigin::unrecorded), 1u);
-  EXPECT_EQ(credentials_left(25, replica::CredentialOrigin::unrecorded), 2u);
-  EXPECT_EQ(credentials_left(auth::kSaltBytes, replica::CredentialOrigin::separate), 2u);
+  EXPECT_EQ(credentials_left(auth::kSaltBytes, catalog::CredentialOrigin::unrecorded), 1u);
+  EXPECT_EQ(credentials_left(25, catalog::CredentialOrigin::unrecorded), 2u);
+  EXPECT_EQ(credentials_left(auth::kSaltBytes, catalog::CredentialOrigin::separate), 2u);
 }
 
 TEST_F(Users, log_out_one_session_and_above_the_limit_all) {
@@ -239,7 +240,7 @@ TEST_F(Users, log_out_one_session_and_above_the_limit_all) {
   WallMs session = world.time() + kDay;
   EXPECT_EQ(log_out(session), std::pair(mark, std::vector{session})) << "the expired session is dropped";
   EXPECT_EQ(log_out(session).second.size(), 1u);
-  for (std::size_t i = 1; i < kLogoutsMax; ++i) ASSERT_EQ(log_out(++session).first, mark);
+  for (std::size_t i = 1; i < catalog::kLogoutsMax; ++i) ASSERT_EQ(log_out(++session).first, mark);
   const auto above = log_out(++session);
   EXPECT_NE(above.first, mark);
   EXPECT_TRUE(above.second.empty());
@@ -287,7 +288,8 @@ TEST_F(Users, are_changed_by_administrators_where_nobody_listens) {
 }
 
 TEST_F(Users, are_ten_thousand_at_most) {
-  for (int i = 0; i < 10'000; ++i) world.apply_metadata(replica::SetUser{{.name = std::to_string(i)}});
+  for (int i = 0; i < 10'000; ++i)
+    world.apply_metadata(catalog::command::SetUser{{.name = std::to_string(i)}});
   EXPECT_EQ(create("one more"), ErrorCode::policy_violation);
   EXPECT_NE(said.find("10000"), std::string::npos) << said;
 }

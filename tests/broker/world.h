@@ -304,20 +304,20 @@ struct World final : replica::RaftGroupOwner, Router {
   }
 
   // As if group 0 had committed it.
-  void apply_metadata(const replica::CatalogCommand& command) {
+  void apply_metadata(const catalog::CatalogCommand& command) {
     ASSERT_TRUE(
-        broker->on_metadata(RaftGroupId(0), Index(++metadata_index), replica::encode(command)).has_value());
+        broker->on_metadata(RaftGroupId(0), Index(++metadata_index), catalog::encode(command)).has_value());
     broker->do_work(clock.now());
   }
   void apply_topic(const std::string& name, std::vector<std::uint32_t> partitions) {
-    replica::Topic topic;
+    catalog::Topic topic;
     topic.name = name;
     for (std::size_t i = 0; i < name.size() && i < topic.id.size(); ++i) topic.id[i] = std::byte(name[i]);
     for (const std::uint32_t id : partitions) topic.partitions.push_back({PartitionId(id), RaftGroupId(1)});
-    apply_metadata(replica::CreateTopic{topic});
+    apply_metadata(catalog::command::CreateTopic{topic});
   }
   void apply_deletion(const std::string& name) {
-    apply_metadata(replica::DeleteTopic{broker->context().cluster().find(name)->topic->id});
+    apply_metadata(catalog::command::DeleteTopic{broker->context().cluster().find(name)->topic->id});
   }
 
   Prng prng;

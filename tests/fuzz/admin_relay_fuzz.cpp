@@ -53,9 +53,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   require(other.sent.at(0).payload == first);
   asker.respond_to(asker.sent.at(0), outcomes);
   // What can be done twice is asked again when the other node does not lead any more; all else is settled.
-  const bool none = std::ranges::none_of(call->admin_requests, &CatalogRequest::settled);
-  const bool all = std::ranges::all_of(call->admin_requests, &CatalogRequest::settled);
-  require(none || std::ranges::all_of(call->admin_requests, [](const CatalogRequest& admin_request) {
+  const bool none = std::ranges::none_of(call->admin_requests, &catalog::CatalogRequest::settled);
+  const bool all = std::ranges::all_of(call->admin_requests, &catalog::CatalogRequest::settled);
+  require(none || std::ranges::all_of(call->admin_requests, [](const catalog::CatalogRequest& admin_request) {
             return admin_request.settled || admin_request.repeatable();
           }));
   asker.turn();

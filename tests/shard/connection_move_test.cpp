@@ -173,8 +173,8 @@ struct TwoCores {
     return run_until([&] { return producer->acknowledged >= wanted; });
   }
   // Changes the catalog of one core only.
-  void apply(std::size_t core, std::uint64_t index, const replica::CatalogCommand& command) {
-    static_cast<void>(context(core).cluster().apply(Index(index), replica::encode(command)));
+  void apply(std::size_t core, std::uint64_t index, const catalog::CatalogCommand& command) {
+    static_cast<void>(context(core).cluster().apply(Index(index), catalog::encode(command)));
   }
 
   Prng prng;
@@ -245,19 +245,19 @@ TEST(ConnectionMove, a_drain_that_takes_too_long_is_abandoned) {
 
 TEST(ConnectionMove, a_core_with_an_older_catalog_hands_the_connection_back) {
   TwoCores node;
-  node.apply(1, 1'000'000, replica::SetUser{{.name = "ann"}});
+  node.apply(1, 1'000'000, catalog::command::SetUser{{.name = "ann"}});
   node.run_until_transfer();
   EXPECT_TRUE(node.is_served());
   EXPECT_EQ(node.moved_to(0), 0U);
-  node.apply(0, 1'000'000, replica::SetUser{{.name = "ann"}});
+  node.apply(0, 1'000'000, catalog::command::SetUser{{.name = "ann"}});
   EXPECT_TRUE(node.run_until([&] { return node.moved_to(0) == 1; }));
 }
 
 TEST(ConnectionMove, deleting_the_user_during_the_transfer_closes_the_connection) {
   TwoCores node;
-  const replica::User user{.name = "ann",
+  const catalog::User user{.name = "ann",
                            .credentials = {auth::derive(auth::Hash::sha_256, "secret", "salt", 4096)}};
-  for (std::size_t core = 0; core < 2; ++core) node.apply(core, 1'000'000, replica::SetUser{user});
+  for (std::size_t core = 0; core < 2; ++core) node.apply(core, 1'000'000, catalog::command::SetUser{user});
   node.producer->send(wire::SaslHandshakeRequest{.mechanism = "PLAIN"}, 1);
   ASSERT_TRUE(node.run_until([&] { return node.producer->pending.empty(); }));
   node.producer->send(
@@ -265,7 +265,7 @@ TEST(ConnectionMove, deleting_the_user_during_the_transfer_closes_the_connection
   ASSERT_TRUE(node.run_until([&] { return node.producer->pending.empty(); }));
   node.run_until_transfer();
   const std::uint64_t requests = node.context(0).metrics().requests.value();
-  node.apply(0, 1'000'001, replica::DeleteUser{"ann"});
+  node.apply(0, 1'000'001, catalog::command::DeleteUser{"ann"});
   EXPECT_TRUE(node.run_until([&] { return node.producer->closed; }));
   EXPECT_EQ(node.moved_to(0), 1U);
   EXPECT_EQ(node.context(0).metrics().requests.value(), requests);

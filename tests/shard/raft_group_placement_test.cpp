@@ -4,18 +4,18 @@
 
 #include <algorithm>
 
-#include "esc/broker/raft_group_sizing.h"
+#include "esc/catalog/raft_group_sizing.h"
 
 namespace esc::shard {
 namespace {
 
 TEST(RaftGroupPlacement, a_new_cluster_has_a_multiple_of_its_nodes_if_it_has_more_than_three_cores) {
-  EXPECT_EQ(broker::raft_groups_for(3, 1, 3), 3U);
-  EXPECT_EQ(broker::raft_groups_for(3, 3, 5), 3U);
-  EXPECT_EQ(broker::raft_groups_for(3, 4, 3), 6U);
-  EXPECT_EQ(broker::raft_groups_for(3, 8, 3), 9U);
-  EXPECT_EQ(broker::raft_groups_for(3, 64, 3), 12U);
-  EXPECT_EQ(broker::raft_groups_for(3, 28, 5), 15U);
+  EXPECT_EQ(catalog::raft_groups_for(3, 1, 3), 3U);
+  EXPECT_EQ(catalog::raft_groups_for(3, 3, 5), 3U);
+  EXPECT_EQ(catalog::raft_groups_for(3, 4, 3), 6U);
+  EXPECT_EQ(catalog::raft_groups_for(3, 8, 3), 9U);
+  EXPECT_EQ(catalog::raft_groups_for(3, 64, 3), 12U);
+  EXPECT_EQ(catalog::raft_groups_for(3, 28, 5), 15U);
 }
 
 // Expects that no core is idle while another has two replicas, and that no core has two leaders.
@@ -39,7 +39,7 @@ TEST(RaftGroupPlacement, leaders_get_different_cores_after_growth_and_after_a_re
         RaftGroupPlacement restarted(cores);
         grown.extend(3, share);
         for (RaftGroupPlacement* const placement : {&grown, &restarted}) {
-          placement->extend(std::max(broker::raft_groups_for(3, cores, nodes), 9U), share);
+          placement->extend(std::max(catalog::raft_groups_for(3, cores, nodes), 9U), share);
           expect_spread(*placement, cores, share);
         }
         EXPECT_EQ(grown.core_of(RaftGroupId(2)), CoreId(2)) << "an open replica keeps its core";

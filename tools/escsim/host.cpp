@@ -183,7 +183,7 @@ void Host::build() {
   sim_files_ = std::make_unique<sim::SimFiles>(files_);
   registry_ = std::make_unique<obs::Registry>();
   control_ = std::make_unique<shard::NodeControl>();
-  control_->save_group_count = [this](replica::RaftGroupCount count) {
+  control_->save_group_count = [this](catalog::RaftGroupCount count) {
     return io::write_file_atomically(*sim_files_, directory_of(number_) + kLaterGroupsFile,
                                      std::array{static_cast<std::byte>(count.later)});
   };

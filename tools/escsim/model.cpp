@@ -265,7 +265,7 @@ std::int32_t Model::number_of(const replica::PartitionIdentity& partition) {
   return passing_.emplace(partition.topic_id, next).first->second + partition.index;
 }
 
-void Model::created(const replica::TopicId& topic) {
+void Model::created(const TopicId& topic) {
   if (!created_.emplace(topic, true).second) fail("a topic was created under the id of an earlier one");
 }
 
@@ -286,7 +286,7 @@ void Model::acknowledged_passing(std::int32_t index, std::int64_t base_offset,
   }
 }
 
-void Model::fetched_passing(const std::optional<replica::TopicId>& live, std::int32_t index,
+void Model::fetched_passing(const std::optional<TopicId>& live, std::int32_t index,
                             const wire::BatchView& batch) {
   if (live) {
     const auto known = passing_.find(*live);
@@ -303,8 +303,7 @@ void Model::fetched_passing(const std::optional<replica::TopicId>& live, std::in
   add(found->second.partition, batch, "a consumer of the temporary topic");
 }
 
-void Model::check_passing(const std::optional<replica::TopicId>& live,
-                          const std::vector<std::int64_t>& ends) {
+void Model::check_passing(const std::optional<TopicId>& live, const std::vector<std::int64_t>& ends) {
   if (failed() || !live) return;
   const auto known = passing_.find(*live);
   if (known == passing_.end()) return fail("the temporary topic exists, but no node has a partition of it");

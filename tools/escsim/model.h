@@ -66,15 +66,14 @@ class Model {
   void fetched(std::int32_t partition, const wire::BatchView& batch);
 
   // --- what the client of the topic that comes and goes learns; partitions by their index ---
-  void created(const replica::TopicId& topic);
+  void created(const TopicId& topic);
   void acknowledged_passing(std::int32_t index, std::int64_t base_offset,
                             const std::vector<std::uint64_t>& numbers);
   // A batch of any life of the topic, or of that of `live`.
-  void fetched_passing(const std::optional<replica::TopicId>& live, std::int32_t index,
-                       const wire::BatchView& batch);
+  void fetched_passing(const std::optional<TopicId>& live, std::int32_t index, const wire::BatchView& batch);
   // The topic that there is in the end, if any, was read up to these offsets: it begins at 0, and what was
   // acknowledged in it is there.
-  void check_passing(const std::optional<replica::TopicId>& live, const std::vector<std::int64_t>& ends);
+  void check_passing(const std::optional<TopicId>& live, const std::vector<std::int64_t>& ends);
 
   // --- what members of the consumer group learn ---
   // An assignment was handed out.
@@ -135,9 +134,9 @@ class Model {
   std::map<std::pair<RaftGroupId, NodeId>, std::map<Term, Index>> durable_;
   std::map<std::int32_t, Batches> partitions_;
   std::map<std::pair<NodeId, std::int32_t>, std::int64_t> high_watermarks_;
-  std::map<replica::TopicId, std::int32_t> passing_;  // the number of the topic's first partition
-  std::map<PartitionId, replica::TopicId> owners_of_ids_;
-  std::map<replica::TopicId, bool> created_;
+  std::map<TopicId, std::int32_t> passing_;  // the number of the topic's first partition
+  std::map<PartitionId, TopicId> owners_of_ids_;
+  std::map<TopicId, bool> created_;
   std::unordered_map<std::uint64_t, Fate> sent_;     // never iterated
   std::unordered_map<std::uint64_t, Place> places_;  // of committed records; never iterated
   std::map<std::int64_t, std::string> producer_ids_;

@@ -6,7 +6,7 @@
 
 #include "esc/base/prng.h"
 
-#include "esc/broker/raft_group_sizing.h"
+#include "esc/catalog/raft_group_sizing.h"
 
 namespace esc::escsim {
 namespace {
@@ -184,7 +184,7 @@ void choose_security(Scenario& s, Prng prng) {
 void choose_added_groups(Scenario& s, Prng prng) {
   if (s.groups == 1 || s.nodes_change || s.grows_after > 0 || !prng.chance(1, 2)) return;
   s.later_groups = s.groups - 1;
-  s.automatic_group_count = s.nodes > 1 && broker::raft_groups_for(1, s.cores, s.nodes) == s.groups;
+  s.automatic_group_count = s.nodes > 1 && catalog::raft_groups_for(1, s.cores, s.nodes) == s.groups;
 }
 
 Scenario with_datagram_paths(std::uint64_t seed, std::uint32_t nodes) {

@@ -388,7 +388,7 @@ std::string Simulation::converged() const {
 // Why it is neither there as a whole nor gone as a whole, or nothing. Replicas are equal.
 std::string Simulation::passing_topic() const {
   std::int32_t partitions = 0;
-  std::optional<replica::TopicId> id;
+  std::optional<TopicId> id;
   for (std::uint32_t group = 0; group < scenario_.groups; ++group) {
     for (const replica::Partition* partition : hosts_[0]->group(RaftGroupId(group))->partitions()) {
       if (partition->identity().topic != kPassingTopic) continue;

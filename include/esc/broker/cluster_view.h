@@ -15,23 +15,23 @@
 
 #include "esc/auth/authorizer.h"
 #include "esc/base/feature_level.h"
+#include "esc/base/node_record.h"
 #include "esc/broker/raft_group_table.h"
-#include "esc/broker/topic_settings.h"
+#include "esc/catalog/catalog.h"
+#include "esc/catalog/topic_settings.h"
 #include "esc/flight/timeline.h"
-#include "esc/replica/catalog.h"
-#include "esc/replica/node_record.h"
 
 namespace esc::broker {
 
 struct TopicView {
-  const replica::Topic* topic = nullptr;
-  TopicSettings settings;
+  const catalog::Topic* topic = nullptr;
+  catalog::TopicSettings settings;
   flight::TopicHash hash = flight::kAllTopics;
 };
 
 struct ClusterChange {
   std::string topic;                                  // the affected topic; empty if none
-  std::vector<replica::PartitionAssignment> removed;  // the topic's partitions, if it was deleted
+  std::vector<catalog::PartitionAssignment> removed;  // the topic's partitions, if it was deleted
   bool node_settings = false;
   bool users = false;
 };
@@ -44,7 +44,7 @@ struct TopicCount {
 };
 
 struct NodeView {
-  replica::NodeRecord record;
+  NodeRecord record;
   bool gone = false;  // the node is unreachable and not advertised to clients (see node_watch.h)
 };
 
@@ -52,18 +52,18 @@ class ClusterView {
  public:
   // `nodes` is the initial node list, which the catalog's list replaces later. This node (`self`) keeps the
   // client address given in `nodes`, even if the catalog has a different one.
-  ClusterView(const TopicSettings& defaults, RaftGroupTable& groups, std::vector<replica::NodeRecord> nodes,
+  ClusterView(const catalog::TopicSettings& defaults, RaftGroupTable& groups, std::vector<NodeRecord> nodes,
               NodeId self)
       : defaults_(defaults), groups_(groups) {
-    const auto own = std::ranges::find(nodes, self, &replica::NodeRecord::node);
+    const auto own = std::ranges::find(nodes, self, &NodeRecord::node);
     if (own != nodes.end()) own_ = *own;
     set_nodes(std::move(nodes));
   }
 
   ClusterChange apply(Index index, ByteView command) {
-    replica::CatalogChange change = catalog_.apply(index, command);
+    catalog::CatalogChange change = catalog_.apply(index, command);
     if (change.nodes) take_nodes();
-    if (change.leader_preferences) order_leaders();
+    if (change.leader_preferences) place_replicas();
     remember_changes(change, index);
     // Changing a user does not change its ACLs, so they need not be indexed again.
     if (!change.users) changed_principals_.merge(change.principals);
@@ -85,7 +85,7 @@ class ClusterView {
     ++quotas_version_;
     refresh();
     take_nodes();
-    order_leaders();
+    place_replicas();
     authorization_ = {};
     changed_principals_.clear();
     for (const auto& [principal, rules] : catalog_.all_acls()) changed_principals_.insert(principal);
@@ -98,8 +98,8 @@ class ClusterView {
     const auto found = views_.find(name);
     return found == views_.end() ? nullptr : &found->second;
   }
-  [[nodiscard]] const TopicView* find(const replica::TopicId& id) const {
-    const replica::Topic* topic = catalog_.find(id);
+  [[nodiscard]] const TopicView* find(const TopicId& id) const {
+    const catalog::Topic* topic = catalog_.find(id);
     return topic == nullptr ? nullptr : find(std::string_view(topic->name));
   }
   // Returns an empty string if no topic has this hash.
@@ -108,7 +108,7 @@ class ClusterView {
     return found == names_.end() ? std::string_view() : found->second;
   }
   // Returns the partition with this Kafka partition index, or null if there is none.
-  [[nodiscard]] static const replica::PartitionAssignment* partition(const TopicView* topic,
+  [[nodiscard]] static const catalog::PartitionAssignment* partition(const TopicView* topic,
                                                                      std::int32_t index) {
     if (topic == nullptr || index < 0 || static_cast<std::size_t>(index) >= topic->topic->partitions.size())
       return nullptr;
@@ -120,10 +120,10 @@ class ClusterView {
   [[nodiscard]] std::uint64_t topics_version() const { return topics_version_; }
   // Returns the counts, which are cached until a topic changes.
   [[nodiscard]] const TopicCount& count_topics();
-  [[nodiscard]] const replica::Catalog& catalog() const { return catalog_; }
-  [[nodiscard]] const TopicSettings& defaults() const { return defaults_; }
+  [[nodiscard]] const catalog::Catalog& catalog() const { return catalog_; }
+  [[nodiscard]] const catalog::TopicSettings& defaults() const { return defaults_; }
   // Sets the default topic settings. Returns true if they changed.
-  bool set_defaults(const TopicSettings& defaults) {
+  bool set_defaults(const catalog::TopicSettings& defaults) {
     if (defaults == defaults_) return false;
     defaults_ = defaults;
     refresh();
@@ -168,15 +168,15 @@ class ClusterView {
         std::ranges::find_if(nodes_, [id](const NodeView& each) { return each.record.node == id; });
     return found == nodes_.end() ? nullptr : &*found;
   }
-  void set_nodes(std::vector<replica::NodeRecord> nodes) {
+  void set_nodes(std::vector<NodeRecord> nodes) {
     std::vector<NodeView> views;
-    for (replica::NodeRecord& node : nodes) {
+    for (NodeRecord& node : nodes) {
       const NodeView* known = find_node(node.node);
       const bool gone = known != nullptr && known->gone;
       views.push_back({.record = std::move(node), .gone = gone});
     }
     nodes_ = std::move(views);
-    order_leaders();
+    place_replicas();
   }
   // Returns a counter of changes to the replicated node list. It is 0 while the nodes come from the
   // configuration file.
@@ -191,12 +191,12 @@ class ClusterView {
     return node == nullptr || node->gone ? NodeId(0) : leader;
   }
 
-  // Returns the nodes that have a replica, with the most preferred leader first. By default, the preferred
-  // leaders are assigned to the Raft groups round-robin.
+  // Returns the nodes that have a replica, with the most preferred leader first (esc/catalog/placement.h). Do
+  // not use nodes() as a replica list.
   [[nodiscard]] const std::vector<NodeId>& replicas(RaftGroupId id) const { return groups_[id].replicas; }
   // Returns the preferred leader that an operator has set, or 0 if none is set.
   [[nodiscard]] NodeId chosen_leader(RaftGroupId id) const {
-    return find_leader_preference(id) == nullptr ? NodeId(0) : replicas(id).front();
+    return catalog_.leader_preference(id) == nullptr ? NodeId(0) : replicas(id).front();
   }
 
   [[nodiscard]] const RaftGroupView& group(RaftGroupId id) const { return groups_[id]; }
@@ -207,7 +207,7 @@ class ClusterView {
   // The size limit of `changed_at_`. At the limit the map is cleared, and all principals count as changed.
   static constexpr std::size_t kChangedMax = 10'000;
 
-  void remember_changes(const replica::CatalogChange& change, Index index) {
+  void remember_changes(const catalog::CatalogChange& change, Index index) {
     const bool other_access = change.node_settings && takes_access_settings();
     if (change.principals.empty() && !other_access) return;
     authorization_changed_at_ = index;
@@ -223,8 +223,8 @@ class ClusterView {
   }
   void take_nodes() {
     if (catalog_.nodes().nodes.empty()) return;
-    std::vector<replica::NodeRecord> nodes = catalog_.nodes().nodes;
-    const auto own = std::ranges::find(nodes, own_.node, &replica::NodeRecord::node);
+    std::vector<NodeRecord> nodes = catalog_.nodes().nodes;
+    const auto own = std::ranges::find(nodes, own_.node, &NodeRecord::node);
     if (own != nodes.end() && own_.port != 0) {
       own->host = own_.host;
       own->port = own_.port;
@@ -232,23 +232,18 @@ class ClusterView {
     set_nodes(std::move(nodes));
     ++nodes_version_;
   }
-  [[nodiscard]] const replica::LeaderPreference* find_leader_preference(RaftGroupId id) const {
-    const auto& chosen = catalog_.leader_preferences();
-    const auto found = std::ranges::find(chosen, id, &replica::LeaderPreference::group);
-    return found == chosen.end() ? nullptr : &*found;
-  }
-  void order_leaders();
+  void place_replicas();
   void refresh() {
     views_.clear();
     names_.clear();
     for (const auto& [name, topic] : catalog_.topics()) view_topic(topic);
   }
-  void view_topic(const replica::Topic& topic);
+  void view_topic(const catalog::Topic& topic);
   // Updates `access_settings_` from the catalog. Returns true if they changed.
   [[nodiscard]] bool takes_access_settings();
 
-  TopicSettings defaults_;
-  replica::Catalog catalog_;
+  catalog::TopicSettings defaults_;
+  catalog::Catalog catalog_;
   std::map<std::string, TopicView, std::less<>> views_;
   std::map<flight::TopicHash, std::string_view> names_;  // points to the keys of `views_`
   std::uint64_t topics_version_ = 1;
@@ -256,7 +251,7 @@ class ClusterView {
   auth::Authorizer authorization_;
   // Principals whose ACLs are stale in `authorization_`.
   std::set<std::string, std::less<>> changed_principals_;
-  replica::Settings access_settings_;  // the cluster-wide authorization settings
+  catalog::Settings access_settings_;  // the cluster-wide authorization settings
   Index authorization_changed_at_;
   Index all_changed_at_;                                  // last change that affects all principals
   Index groups_changed_at_;                               // last change that affects a user group
@@ -264,7 +259,7 @@ class ClusterView {
   std::uint64_t quotas_version_ = 1;
   RaftGroupTable& groups_;
   std::vector<NodeView> nodes_;
-  replica::NodeRecord own_;
+  NodeRecord own_;
   std::uint64_t nodes_version_ = 0;
   FeatureLevel level_ = kFeatureLevelFirst;
   bool current_ = true;

@@ -81,7 +81,7 @@ class CoreContext {
   [[nodiscard]] const std::vector<replica::RaftGroup*>& local_groups() const { return local_groups_; }
   void add_group(replica::RaftGroup& group);
   // Must run on all cores before any core adds one of the new Raft groups.
-  void raise_group_count(replica::RaftGroupCount count);
+  void raise_group_count(catalog::RaftGroupCount count);
 
   [[nodiscard]] Nanos started_at() const { return started_at_; }
   // Returns true after begin_shutdown(). Components must then start no new work.
@@ -101,7 +101,7 @@ class CoreContext {
   Router& router_;
   const BrokerOptions file_options_;
   BrokerOptions options_;
-  replica::Settings reported_settings_;  // the dynamic settings already written to the server log
+  catalog::Settings reported_settings_;  // the dynamic settings already written to the server log
   ClusterView cluster_;
   std::vector<replica::RaftGroup*> local_groups_;
   const bool knows_clients_;  // True if a listener requires authentication or accepts client certificates.

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "esc/base/units.h"
-#include "esc/replica/catalog.h"
+#include "esc/catalog/catalog.h"
 
 namespace esc::broker {
 
@@ -26,7 +26,7 @@ void announce_port(Broker& broker, std::uint16_t port);
 void start_controller(Broker& broker);
 // Returns the committed catalog, which may be ahead of the cores' copies. Call it on the core of Raft group
 // 0.
-[[nodiscard]] const replica::Catalog& committed_catalog(Broker& broker);
+[[nodiscard]] const catalog::Catalog& committed_catalog(Broker& broker);
 // Returns true when the node may open its listeners. All cores must have received the catalog. A cluster
 // member also waits until its catalog is current and every Raft group has a leader. That wait has a timeout,
 // so that a node without a quorum eventually opens its listeners and responds to Metadata.

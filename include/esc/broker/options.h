@@ -1,5 +1,5 @@
 // The options that each core's Broker receives at startup. Dynamic settings override some of them at runtime
-// (see node_settings.h).
+// (esc/catalog/node_settings.h).
 #pragma once
 
 #include <algorithm>
@@ -12,12 +12,11 @@
 #include "esc/base/bug_injection.h"
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
-#include "esc/broker/raft_group_sizing.h"
-#include "esc/broker/topic_settings.h"
+#include "esc/catalog/command.h"
+#include "esc/catalog/node_options.h"
+#include "esc/catalog/raft_group_sizing.h"
 #include "esc/coord/coordinator.h"
 #include "esc/obs/log.h"
-#include "esc/replica/catalog_command.h"
-#include "esc/replica/node_record.h"
 #include "esc/txn/options.h"
 
 namespace esc::flight {
@@ -61,17 +60,7 @@ enum class InjectedBug : std::uint8_t {
   staged_offsets_stable  // returns a committed offset that an open transaction may change
 };
 
-// One key of the configuration file with its value and its default (`unless_set`), for DescribeConfigs.
-struct FileSetting {
-  std::string_view key;  // `key` and `meaning` point to static strings
-  std::string value;
-  std::string unless_set;
-  ConfigType type = ConfigType::string;
-  bool secret = false;
-  std::string_view meaning;
-};
-
-// An additional client listener. The addresses of the first listener are in replica::NodeRecord.
+// An additional client listener. The addresses of the first listener are in NodeRecord.
 struct AdditionalListener {
   struct Address {
     NodeId node;
@@ -102,10 +91,6 @@ struct PrincipalMapping {
   std::string rules{};  // in the syntax of auth::PrincipalRules::parse()
 };
 
-// The values of kafka.authorization. `off` ignores ACLs, `observe` logs denials but allows the operations,
-// and `on` enforces ACLs.
-enum class AuthorizationMode : std::uint8_t { off, observe, on };
-
 // The minimum time and number of Produce and Fetch calls for which a core observes a connection before it
 // moves the connection to another core. A duration of 0 disables moves.
 struct MoveWindow {
@@ -113,10 +98,7 @@ struct MoveWindow {
   std::uint32_t calls = 64;
 };
 
-struct BrokerOptions {
-  NodeId node{1};
-  std::vector<replica::NodeRecord> nodes;  // all nodes, including this one; empty for a single node
-  std::string cluster_id;                  // the id that is reported to clients
+struct BrokerOptions : catalog::NodeOptions {
   std::string advertised_host;
   std::uint16_t advertised_port = 0;
   std::vector<AdditionalListener> more_listeners;  // indexed by ListenerId - 1
@@ -128,36 +110,21 @@ struct BrokerOptions {
   std::vector<PrincipalMapping> principal_mappings;
   // The internal users with which the nodes' HTTP services authenticate (esc/auth/node_access.h). They are
   // not part of the replicated metadata.
-  std::vector<replica::User> node_users;
-  std::string nonce_entropy;                      // random bytes for SCRAM nonces; empty in the simulator
-  TokenValidator* tokens = nullptr;               // null if the node has no token issuer
-  std::vector<std::string> administrator_groups;  // user groups whose members are administrators
-  AuthorizationMode authorization =
-      AuthorizationMode::off;  // The stricter of the value in the configuration file and the dynamic setting.
-  bool serves_cut_off = false;  // an isolated node keeps using possibly stale users and ACLs
-  bool audit = false;           // enables the audit log (audit.h)
-  bool audit_topic = false;     // also writes audit entries to a topic
-  bool auto_create_topics = true;
-  std::int32_t default_partitions = 1;
-  TopicSettings topic_defaults;
-  std::uint32_t groups = 1;        // the number of Raft groups that this node has opened
-  std::uint32_t later_groups = 0;  // how many of them were added after the cluster's bootstrap
-  // True if the configuration leaves the number of Raft groups to the cluster.
-  bool automatic_group_count = false;
+  std::vector<catalog::User> node_users;
+  std::string nonce_entropy;         // random bytes for SCRAM nonces; empty in the simulator
+  TokenValidator* tokens = nullptr;  // null if the node has no token issuer
+  bool audit = false;                // enables the audit log (audit.h)
+  bool audit_topic = false;          // also writes audit entries to a topic
   std::uint32_t request_bytes_max = 8 * 1024 * 1024;
   std::uint32_t connection_requests_max = 256;
   std::uint32_t connection_bytes_max = 8 * 1024 * 1024;
-  Nanos connection_idle = 600 * kSecond;  // idle connection timeout; disabled if negative
   MoveWindow move_window{};
   std::uint64_t fetch_session_bytes = 36 * kMiB;
   // The maximum number of connections per core, or 0 if it is unknown. The event loop enforces this limit.
   std::uint64_t connections_max = 0;
-  obs::HttpUsage* http_usage = nullptr;      // null if this core does not report the HTTP limits
-  flight::CoreRecorder* recorder = nullptr;  // optional
-  Nanos latency_budget = 0;                  // the node's p99 budget for Produce requests; 0 if there is none
+  obs::HttpUsage* http_usage = nullptr;         // null if this core does not report the HTTP limits
+  flight::CoreRecorder* recorder = nullptr;     // optional
   const ProcessInspector* inspector = nullptr;  // null in the simulator
-  std::uint32_t topics_max = 10'000;
-  std::uint32_t partitions_max = 100'000;
   std::uint64_t request_pool_bytes = 16 * kMiB;
   std::uint64_t response_pool_bytes = 16 * kMiB;
   std::uint32_t receive_buffers = 64;
@@ -168,24 +135,15 @@ struct BrokerOptions {
   Nanos leader_timeout = 500 * kMillisecond;
   coord::Options groups_options;  // consumer group options
   txn::Options transactions;
-  obs::LogLevel log_level = obs::LogLevel::info;
-  std::vector<FileSetting> file_settings;
   BugInjection<InjectedBug> injected_bug;
 
-  // Returns the number of Raft groups that were created at bootstrap. Only these store consumer groups.
-  [[nodiscard]] std::uint32_t first_groups() const { return groups - later_groups; }
   // Returns the size of a table that is indexed by Raft group id and includes those that may be added.
-  [[nodiscard]] std::uint32_t groups_capacity() const { return std::max(groups, kRaftGroupsMax); }
+  [[nodiscard]] std::uint32_t groups_capacity() const { return std::max(groups, catalog::kRaftGroupsMax); }
   [[nodiscard]] bool token_may_administer() const {
     return tokens != nullptr && !administrator_groups.empty();
   }
   [[nodiscard]] ListenerRules rules_of(ListenerId listener) const {
     return listener.value() < listener_rules.size() ? listener_rules[listener.value()] : ListenerRules();
-  }
-  // Returns the value of a key of the configuration file, or an empty string for an unknown key.
-  [[nodiscard]] std::string_view of_file(std::string_view key) const {
-    const auto found = std::ranges::find(file_settings, key, &FileSetting::key);
-    return found == file_settings.end() ? std::string_view() : std::string_view(found->value);
   }
 };
 

@@ -21,6 +21,7 @@
 
 #include "esc/base/ids.h"
 #include "esc/base/intrusive_list.h"
+#include "esc/base/topic_id.h"
 #include "esc/base/units.h"
 #include "esc/dedup/pending.h"
 #include "esc/dedup/window.h"
@@ -30,7 +31,6 @@
 
 namespace esc::replica {
 
-using TopicId = std::array<std::byte, 16>;
 // Topic settings that the broker passes to a partition.
 using RollRules = store::RollRules;
 using CompactionRules = store::CompactionRules;

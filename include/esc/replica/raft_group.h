@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "esc/base/ids.h"
+#include "esc/base/node_record.h"
 #include "esc/flight/timeline.h"
 #include "esc/io/env.h"
 #include "esc/obs/log.h"
@@ -27,7 +28,6 @@
 #include "esc/replica/appended.h"
 #include "esc/replica/commit_waiter.h"
 #include "esc/replica/frame_ring.h"
-#include "esc/replica/node_record.h"
 #include "esc/replica/participant.h"
 #include "esc/replica/partition.h"
 #include "esc/replica/partition_reader.h"

@@ -9,7 +9,7 @@
 
 #include "esc/base/result.h"
 #include "esc/base/units.h"
-#include "esc/replica/catalog_command.h"
+#include "esc/catalog/command.h"
 
 namespace esc::shard {
 
@@ -35,7 +35,7 @@ struct NodeControl {
   std::atomic<bool> restarts{false};
   // Durably stores the number of Raft groups that the next start opens. The function blocks. The file thread
   // and the main thread may call it at the same time.
-  std::function<Status(replica::RaftGroupCount)> save_group_count;
+  std::function<Status(catalog::RaftGroupCount)> save_group_count;
   // `clocks` converts this node's monotonic time to the cluster's wall time, which is the median of the
   // connected nodes' clocks. It holds the difference between the two, or kOwnClock if the node uses its own
   // wall clock.
@@ -64,14 +64,14 @@ struct NodeControl {
   void fail(const std::string& what);
   [[nodiscard]] std::string failure();
   // Fails and requests a restart with another number of Raft groups.
-  void restart_with(replica::RaftGroupCount count, const std::string& why);
+  void restart_with(catalog::RaftGroupCount count, const std::string& why);
   // Saves the number from restart_with(), if there is one. The main thread calls it before a restart.
   [[nodiscard]] Status prepare_restart();
 
  private:
   std::mutex mutex_;
   std::string failure_;
-  std::optional<replica::RaftGroupCount> restart_count_;
+  std::optional<catalog::RaftGroupCount> restart_count_;
 };
 
 }  // namespace esc::shard

@@ -85,7 +85,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   [[nodiscard]] RaftGroupManager& group_manager() { return groups_; }
   [[nodiscard]] const RaftGroupPlacement& placement() const { return placement_; }
   [[nodiscard]] LeaderShare leader_share() const;
-  void raise_group_count(replica::RaftGroupCount count, const RaftGroupPlacement& placement);
+  void raise_group_count(catalog::RaftGroupCount count, const RaftGroupPlacement& placement);
   // Runs the call on this core if `thread` is null.
   void run_on_side_thread(SideThreadPool* thread, broker::SideCall& call);
 

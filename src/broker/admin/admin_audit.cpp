@@ -11,10 +11,10 @@ namespace {
 
 // --- formatting ------------------------------------------------------------------------------------
 
-std::string audit_text(const SettingsChange& wanted) {
-  using Operation = ConfigChange::Operation;
+std::string audit_text(const catalog::SettingsChange& wanted) {
+  using Operation = catalog::ConfigChange::Operation;
   std::string text = wanted.replaces_all ? "only" : "";
-  for (const ConfigChange& change : wanted.changes) {
+  for (const catalog::ConfigChange& change : wanted.changes) {
     if (!text.empty()) text += ' ';
     text += change.key;
     switch (change.operation) {
@@ -27,13 +27,13 @@ std::string audit_text(const SettingsChange& wanted) {
   return text;
 }
 
-std::string audit_text(const ChangeUser& admin_request) {
+std::string audit_text(const catalog::ChangeUser& admin_request) {
   std::string text;
   const auto add = [&text](std::string_view word) { text.append(text.empty() ? "" : " ").append(word); };
-  if (admin_request.administrator != FlagChange::as_it_is)
-    add(admin_request.administrator == FlagChange::yes ? "administrator" : "no administrator");
-  if (admin_request.locked != FlagChange::as_it_is)
-    add(admin_request.locked == FlagChange::yes ? "locked" : "not locked");
+  if (admin_request.administrator != catalog::FlagChange::as_it_is)
+    add(admin_request.administrator == catalog::FlagChange::yes ? "administrator" : "no administrator");
+  if (admin_request.locked != catalog::FlagChange::as_it_is)
+    add(admin_request.locked == catalog::FlagChange::yes ? "locked" : "not locked");
   for (const std::string& group : admin_request.groups_removed) add("leaves Group:" + group);
   for (const std::string& group : admin_request.groups_added) add("joins Group:" + group);
   if (!admin_request.credentials.empty()) add("new password");
@@ -56,8 +56,8 @@ std::string audit_text(const std::vector<NodeId>& nodes) {
 }
 
 // Formats a quota entity. "*" stands for the default entity.
-std::string audit_text(const replica::QuotaEntity& entity) {
-  using Entity = replica::QuotaEntity;
+std::string audit_text(const catalog::QuotaEntity& entity) {
+  using Entity = catalog::QuotaEntity;
   std::string text;
   const auto add = [&](std::uint8_t part, std::string_view word, const std::string& name) {
     if ((entity.named & part) == 0) return;
@@ -69,9 +69,9 @@ std::string audit_text(const replica::QuotaEntity& entity) {
   return text;
 }
 
-std::string audit_text(const std::vector<ChangeQuota::Change>& changes) {
+std::string audit_text(const std::vector<catalog::ChangeQuota::Change>& changes) {
   std::string text;
-  for (const ChangeQuota::Change& change : changes) {
+  for (const catalog::ChangeQuota::Change& change : changes) {
     if (!text.empty()) text += ' ';
     text += change.key;
     std::array<char, 32> number{};
@@ -87,47 +87,47 @@ std::string audit_text(const std::vector<ChangeQuota::Change>& changes) {
 
 class AdminAuditWriter {
  public:
-  AdminAuditWriter(CoreContext& context, const ClientIdentity& client, const AdminOutcome& outcome)
+  AdminAuditWriter(CoreContext& context, const ClientIdentity& client, const catalog::AdminOutcome& outcome)
       : context_(context), client_(client), outcome_(outcome) {}
 
-  void operator()(const CreateTopic& admin_request) const {
+  void operator()(const catalog::CreateTopic& admin_request) const {
     const std::int32_t count =
         admin_request.partitions == -1 ? outcome_.partitions : admin_request.partitions;
     note("create_topic", admin_request.topic,
          "partitions " + (count == -1 ? "default" : std::to_string(count)));
   }
-  void operator()(const DeleteTopic& admin_request) const {
+  void operator()(const catalog::DeleteTopic& admin_request) const {
     note("delete_topic", admin_request.topic.empty() ? outcome_.topic : admin_request.topic);
   }
-  void operator()(const AddPartitions& admin_request) const {
+  void operator()(const catalog::AddPartitions& admin_request) const {
     note("add_partitions", admin_request.topic, "partitions " + std::to_string(admin_request.total));
   }
-  void operator()(const ConfigureTopic& admin_request) const {
+  void operator()(const catalog::ConfigureTopic& admin_request) const {
     note("configure_topic", admin_request.topic, audit_text(admin_request.wanted));
   }
-  void operator()(const ConfigureOwner& admin_request) const {
-    const bool of_group = admin_request.owner.type == replica::SettingsOwner::kGroup;
+  void operator()(const catalog::ConfigureOwner& admin_request) const {
+    const bool of_group = admin_request.owner.type == catalog::SettingsOwner::kGroup;
     note(of_group ? "configure_group" : "configure_node", admin_request.owner.name,
          audit_text(admin_request.wanted));
   }
-  void operator()(const ChooseLeader& admin_request) const {
+  void operator()(const catalog::ChooseLeader& admin_request) const {
     note("choose_leader", admin_request.topic, audit_text(admin_request.nodes));
   }
-  void operator()(const RaiseRaftGroupCount& admin_request) const {
+  void operator()(const catalog::RaiseRaftGroupCount& admin_request) const {
     note("raise_groups", "", std::to_string(admin_request.groups));
   }
-  void operator()(const ChangeUser& admin_request) const {
+  void operator()(const catalog::ChangeUser& admin_request) const {
     note("change_user", admin_request.name, audit_text(admin_request));
   }
-  void operator()(const RemoveUser& admin_request) const { note("delete_user", admin_request.name); }
-  void operator()(const ChangeAcls& admin_request) const {
+  void operator()(const catalog::RemoveUser& admin_request) const { note("delete_user", admin_request.name); }
+  void operator()(const catalog::ChangeAcls& admin_request) const {
     for (const auth::Acl& acl : admin_request.removed) note("remove_rule", acl.resource, audit_text(acl));
     for (const auth::Acl& acl : admin_request.added) note("add_rule", acl.resource, audit_text(acl));
   }
-  void operator()(const ChangeQuota& admin_request) const {
+  void operator()(const catalog::ChangeQuota& admin_request) const {
     note("change_quota", audit_text(admin_request.entity), audit_text(admin_request.changes));
   }
-  void operator()(const EndSession& admin_request) const { note("logout", admin_request.user); }
+  void operator()(const catalog::EndSession& admin_request) const { note("logout", admin_request.user); }
 
  private:
   void note(std::string_view act, std::string_view name, std::string_view detail = {}) const {
@@ -140,15 +140,15 @@ class AdminAuditWriter {
 
   CoreContext& context_;
   const ClientIdentity& client_;
-  const AdminOutcome& outcome_;
+  const catalog::AdminOutcome& outcome_;
 };
 
 }  // namespace
 
 void audit_admin_requests(CoreContext& context, const ClientIdentity& client,
-                          std::span<const CatalogRequest> admin_requests) {
+                          std::span<const catalog::CatalogRequest> admin_requests) {
   if (!context.audit().on()) return;
-  for (const CatalogRequest& admin_request : admin_requests)
+  for (const catalog::CatalogRequest& admin_request : admin_requests)
     std::visit(AdminAuditWriter(context, client, admin_request.outcome), admin_request.asked);
 }
 

@@ -10,9 +10,9 @@
 #include <optional>
 #include <vector>
 
-#include "admin_requests.h"
 #include "esc/broker/core_context.h"
 #include "esc/broker/request.h"
+#include "esc/catalog/admin_requests.h"
 #include "esc/peer/rpc.h"
 #include "esc/replica/commit_waiter.h"
 
@@ -32,7 +32,7 @@ struct AdminCall : Call, RouterOwned, ListNode<AdminCall> {
   std::optional<Index> authorization_known{};
   bool validate_only = false;
   bool automatic = false;  // automatic topic creation, which does not wait for a controller election
-  std::vector<CatalogRequest> admin_requests;
+  std::vector<catalog::CatalogRequest> admin_requests;
   // The completion callback. It runs on the core that submitted the call. The call is deleted afterward.
   Finish finish = nullptr;
   // AdminQueue uses the following fields.

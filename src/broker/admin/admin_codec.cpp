@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "../settings/node_settings.h"
 #include "esc/base/fields.h"
+#include "esc/catalog/node_settings.h"
 
 namespace esc::broker {
 namespace {
@@ -32,7 +32,7 @@ enum class AdminRequestKind : std::uint8_t {
 };
 
 struct ChangeUserAndGroups {
-  ChangeUser admin_request;
+  catalog::ChangeUser admin_request;
   static void describe(auto& fields, auto& self) {
     fields(self.admin_request, self.admin_request.groups_removed, self.admin_request.groups_added);
   }
@@ -44,10 +44,10 @@ struct AdminRequestRecord {
   bool replaces_all = false;
   std::int16_t replication_factor = -1;
   std::int32_t partitions = -1;
-  replica::TopicId id{};
+  TopicId id{};
   std::string name{};
-  TopicOverrides settings{};
-  std::vector<ConfigChange> changes{};
+  catalog::TopicOverrides settings{};
+  std::vector<catalog::ConfigChange> changes{};
   // Omits `kind`, which precedes these fields and is handled separately.
   static void describe(auto& fields, auto& self) {
     fields(self.replaces_all, self.replication_factor, self.partitions, self.id, self.name, self.settings,
@@ -55,7 +55,7 @@ struct AdminRequestRecord {
   }
 };
 
-AdminRequestRecord record_of(const CreateTopic& admin_request) {
+AdminRequestRecord record_of(const catalog::CreateTopic& admin_request) {
   return {.kind = AdminRequestKind::create_topic,
           .replication_factor = admin_request.replication_factor,
           .partitions = admin_request.partitions,
@@ -63,25 +63,25 @@ AdminRequestRecord record_of(const CreateTopic& admin_request) {
           .settings = admin_request.settings};
 }
 
-AdminRequestRecord record_of(const DeleteTopic& admin_request) {
+AdminRequestRecord record_of(const catalog::DeleteTopic& admin_request) {
   return {.kind = AdminRequestKind::delete_topic, .id = admin_request.id, .name = admin_request.topic};
 }
 
-AdminRequestRecord record_of(const AddPartitions& admin_request) {
+AdminRequestRecord record_of(const catalog::AddPartitions& admin_request) {
   return {.kind = AdminRequestKind::add_partitions,
           .partitions = admin_request.total,
           .name = admin_request.topic};
 }
 
-AdminRequestRecord record_of(const ConfigureTopic& admin_request) {
+AdminRequestRecord record_of(const catalog::ConfigureTopic& admin_request) {
   return {.kind = AdminRequestKind::configure_topic,
           .replaces_all = admin_request.wanted.replaces_all,
           .name = admin_request.topic,
           .changes = admin_request.wanted.changes};
 }
 
-AdminRequestRecord record_of(const ConfigureOwner& admin_request) {
-  const bool of_group = admin_request.owner.type == kResourceGroup;
+AdminRequestRecord record_of(const catalog::ConfigureOwner& admin_request) {
+  const bool of_group = admin_request.owner.type == catalog::kResourceGroup;
   return {.kind = of_group ? AdminRequestKind::configure_group : AdminRequestKind::configure_nodes,
           .replaces_all = admin_request.wanted.replaces_all,
           .name = admin_request.owner.name,
@@ -89,7 +89,7 @@ AdminRequestRecord record_of(const ConfigureOwner& admin_request) {
 }
 
 // Encodes the node list as settings whose keys are the list positions.
-AdminRequestRecord record_of(const ChooseLeader& admin_request) {
+AdminRequestRecord record_of(const catalog::ChooseLeader& admin_request) {
   AdminRequestRecord record{.kind = AdminRequestKind::choose_leader,
                             .partitions = admin_request.partition,
                             .name = admin_request.topic};
@@ -98,7 +98,7 @@ AdminRequestRecord record_of(const ChooseLeader& admin_request) {
   return record;
 }
 
-AdminRequestRecord record_of(const RaiseRaftGroupCount& admin_request) {
+AdminRequestRecord record_of(const catalog::RaiseRaftGroupCount& admin_request) {
   return {.kind = AdminRequestKind::raise_group_count, .partitions = admin_request.groups};
 }
 
@@ -109,7 +109,7 @@ void write(ByteWriter& writer, const AdminRequest& admin_request) {
   write_fields(writer, record);
 }
 
-void write(ByteWriter& writer, const ChangeUser& admin_request) {
+void write(ByteWriter& writer, const catalog::ChangeUser& admin_request) {
   if (admin_request.changes_groups()) {
     write_fields(writer, AdminRequestKind::change_user_and_groups);
     return write_fields(writer, ChangeUserAndGroups{admin_request});
@@ -118,57 +118,61 @@ void write(ByteWriter& writer, const ChangeUser& admin_request) {
   write_fields(writer, admin_request);
 }
 
-void write(ByteWriter& writer, const RemoveUser& admin_request) {
+void write(ByteWriter& writer, const catalog::RemoveUser& admin_request) {
   write_fields(writer, AdminRequestKind::remove_user);
   write_fields(writer, admin_request);
 }
 
-void write(ByteWriter& writer, const ChangeAcls& admin_request) {
+void write(ByteWriter& writer, const catalog::ChangeAcls& admin_request) {
   write_fields(writer, AdminRequestKind::change_acls);
   write_fields(writer, admin_request);
 }
 
-void write(ByteWriter& writer, const ChangeQuota& admin_request) {
+void write(ByteWriter& writer, const catalog::ChangeQuota& admin_request) {
   write_fields(writer, AdminRequestKind::change_quota);
   write_fields(writer, admin_request);
 }
 
-void write(ByteWriter& writer, const EndSession& admin_request) {
+void write(ByteWriter& writer, const catalog::EndSession& admin_request) {
   write_fields(writer, AdminRequestKind::end_session);
   write_fields(writer, admin_request);
 }
 
-std::vector<NodeId> nodes_of(const TopicOverrides& settings) {
+std::vector<NodeId> nodes_of(const catalog::TopicOverrides& settings) {
   std::vector<NodeId> nodes;
   for (const auto& [place, node] : settings)
     nodes.emplace_back(static_cast<std::uint32_t>(std::strtoul(node.c_str(), nullptr, 10)));
   return nodes;
 }
 
-std::optional<CatalogRequest::Asked> admin_request_of(AdminRequestRecord record) {
-  SettingsChange wanted{.changes = std::move(record.changes), .replaces_all = record.replaces_all};
+std::optional<catalog::CatalogRequest::Asked> admin_request_of(AdminRequestRecord record) {
+  catalog::SettingsChange wanted{.changes = std::move(record.changes), .replaces_all = record.replaces_all};
   switch (record.kind) {
     case AdminRequestKind::create_topic:
-      return CreateTopic{.topic = std::move(record.name),
-                         .partitions = record.partitions,
-                         .replication_factor = record.replication_factor,
-                         .settings = std::move(record.settings)};
-    case AdminRequestKind::delete_topic: return DeleteTopic{.topic = std::move(record.name), .id = record.id};
+      return catalog::CreateTopic{.topic = std::move(record.name),
+                                  .partitions = record.partitions,
+                                  .replication_factor = record.replication_factor,
+                                  .settings = std::move(record.settings)};
+    case AdminRequestKind::delete_topic:
+      return catalog::DeleteTopic{.topic = std::move(record.name), .id = record.id};
     case AdminRequestKind::add_partitions:
-      return AddPartitions{.topic = std::move(record.name), .total = record.partitions};
+      return catalog::AddPartitions{.topic = std::move(record.name), .total = record.partitions};
     case AdminRequestKind::configure_topic:
-      return ConfigureTopic{.topic = std::move(record.name), .wanted = std::move(wanted)};
+      return catalog::ConfigureTopic{.topic = std::move(record.name), .wanted = std::move(wanted)};
     case AdminRequestKind::configure_nodes:
-      return ConfigureOwner{.owner = {.type = kResourceBroker, .name = std::move(record.name)},
-                            .wanted = std::move(wanted)};
+      return catalog::ConfigureOwner{
+          .owner = {.type = catalog::kResourceBroker, .name = std::move(record.name)},
+          .wanted = std::move(wanted)};
     case AdminRequestKind::configure_group:
-      return ConfigureOwner{.owner = {.type = kResourceGroup, .name = std::move(record.name)},
-                            .wanted = std::move(wanted)};
+      return catalog::ConfigureOwner{
+          .owner = {.type = catalog::kResourceGroup, .name = std::move(record.name)},
+          .wanted = std::move(wanted)};
     case AdminRequestKind::choose_leader:
-      return ChooseLeader{.topic = std::move(record.name),
-                          .partition = record.partitions,
-                          .nodes = nodes_of(record.settings)};
-    case AdminRequestKind::raise_group_count: return RaiseRaftGroupCount{.groups = record.partitions};
+      return catalog::ChooseLeader{.topic = std::move(record.name),
+                                   .partition = record.partitions,
+                                   .nodes = nodes_of(record.settings)};
+    case AdminRequestKind::raise_group_count:
+      return catalog::RaiseRaftGroupCount{.groups = record.partitions};
     case AdminRequestKind::change_user:
     case AdminRequestKind::change_user_and_groups:
     case AdminRequestKind::remove_user:
@@ -179,51 +183,51 @@ std::optional<CatalogRequest::Asked> admin_request_of(AdminRequestRecord record)
   return std::nullopt;  // a kind from a later release
 }
 
-bool is_known(const ConfigChange& change) {
-  return change.operation <= ConfigChange::Operation::subtract;
+bool is_known(const catalog::ConfigChange& change) {
+  return change.operation <= catalog::ConfigChange::Operation::subtract;
 }
 
 template <class AdminRequest>
-std::optional<CatalogRequest> read_own_layout(ByteReader& reader) {
+std::optional<catalog::CatalogRequest> read_own_layout(ByteReader& reader) {
   auto admin_request = read_fields<AdminRequest>(reader);
   if (reader.failed()) return std::nullopt;
-  return CatalogRequest{.asked = std::move(admin_request)};
+  return catalog::CatalogRequest{.asked = std::move(admin_request)};
 }
 
 }  // namespace
 
-void encode(const CatalogRequest::Asked& asked, ByteWriter& writer) {
+void encode(const catalog::CatalogRequest::Asked& asked, ByteWriter& writer) {
   std::visit([&writer](const auto& admin_request) { write(writer, admin_request); }, asked);
 }
 
-std::optional<CatalogRequest> decode_admin_request(ByteReader& reader) {
+std::optional<catalog::CatalogRequest> decode_admin_request(ByteReader& reader) {
   const auto kind = read_fields<AdminRequestKind>(reader);
-  if (kind == AdminRequestKind::change_user) return read_own_layout<ChangeUser>(reader);
-  if (kind == AdminRequestKind::remove_user) return read_own_layout<RemoveUser>(reader);
-  if (kind == AdminRequestKind::change_acls) return read_own_layout<ChangeAcls>(reader);
-  if (kind == AdminRequestKind::change_quota) return read_own_layout<ChangeQuota>(reader);
-  if (kind == AdminRequestKind::end_session) return read_own_layout<EndSession>(reader);
+  if (kind == AdminRequestKind::change_user) return read_own_layout<catalog::ChangeUser>(reader);
+  if (kind == AdminRequestKind::remove_user) return read_own_layout<catalog::RemoveUser>(reader);
+  if (kind == AdminRequestKind::change_acls) return read_own_layout<catalog::ChangeAcls>(reader);
+  if (kind == AdminRequestKind::change_quota) return read_own_layout<catalog::ChangeQuota>(reader);
+  if (kind == AdminRequestKind::end_session) return read_own_layout<catalog::EndSession>(reader);
   if (kind == AdminRequestKind::change_user_and_groups) {
     auto read = read_fields<ChangeUserAndGroups>(reader);
     if (reader.failed()) return std::nullopt;
-    return CatalogRequest{.asked = std::move(read.admin_request)};
+    return catalog::CatalogRequest{.asked = std::move(read.admin_request)};
   }
   auto record = read_fields<AdminRequestRecord>(reader);
   record.kind = kind;
   if (reader.failed() || !std::ranges::all_of(record.changes, is_known)) return std::nullopt;
-  const AdminOutcome echo{.id = record.id, .partitions = record.partitions};
+  const catalog::AdminOutcome echo{.id = record.id, .partitions = record.partitions};
   auto asked = admin_request_of(std::move(record));
   if (!asked) return std::nullopt;
-  return CatalogRequest{.asked = *std::move(asked), .outcome = echo};
+  return catalog::CatalogRequest{.asked = *std::move(asked), .outcome = echo};
 }
 
-void encode(AdminOutcome outcome, ByteWriter& writer) {
+void encode(catalog::AdminOutcome outcome, ByteWriter& writer) {
   if (outcome.message.size() > kMessageBytesMax) outcome.message.resize(kMessageBytesMax);
   write_fields(writer, outcome);
 }
 
-AdminOutcome decode_outcome(ByteReader& reader) {
-  return read_fields<AdminOutcome>(reader);
+catalog::AdminOutcome decode_outcome(ByteReader& reader) {
+  return read_fields<catalog::AdminOutcome>(reader);
 }
 
 }  // namespace esc::broker

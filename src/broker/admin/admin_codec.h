@@ -4,19 +4,19 @@
 
 #include <optional>
 
-#include "admin_requests.h"
 #include "esc/base/byte_codec.h"
+#include "esc/catalog/admin_requests.h"
 
 namespace esc::broker {
 
-void encode(const CatalogRequest::Asked& asked, ByteWriter& writer);
+void encode(const catalog::CatalogRequest::Asked& asked, ByteWriter& writer);
 // Decodes an admin request. Returns nullopt if it is malformed or of a kind that only a later release
 // supports. The `outcome` of the result is initialized with the request's topic id and partition count, which
 // validation may overwrite.
-[[nodiscard]] std::optional<CatalogRequest> decode_admin_request(ByteReader& reader);
+[[nodiscard]] std::optional<catalog::CatalogRequest> decode_admin_request(ByteReader& reader);
 
-void encode(AdminOutcome outcome, ByteWriter& writer);
+void encode(catalog::AdminOutcome outcome, ByteWriter& writer);
 // Decodes an outcome. Malformed input sets reader.failed().
-[[nodiscard]] AdminOutcome decode_outcome(ByteReader& reader);
+[[nodiscard]] catalog::AdminOutcome decode_outcome(ByteReader& reader);
 
 }  // namespace esc::broker

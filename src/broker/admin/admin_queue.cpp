@@ -3,37 +3,57 @@
 #include <algorithm>
 #include <span>
 
+#include "../core/settings.h"
 #include "../core/waiting_calls.h"
-#include "../settings/node_settings.h"
-#include "admin_validation.h"
+#include "esc/catalog/node_settings.h"
+#include "esc/catalog/validation.h"
+#include "initial_sizing.h"
 
 namespace esc::broker {
 namespace {
 
 // Returns true if the request may have revoked a permission. This includes a request that found nothing to
 // remove, because a retry after a lost response must also wait until the revocation is in effect.
-bool revokes(const BrokerOptions& options, const CatalogRequest& admin_request) {
+bool revokes(const BrokerOptions& options, const catalog::CatalogRequest& admin_request) {
   const bool is_gone = admin_request.outcome.code == wire::ErrorCode::resource_not_found;
   if (admin_request.outcome.code != wire::ErrorCode::none && !is_gone) return false;
   // Creating a user shuts out token clients with the same name, and creating a locked user also shuts out
   // mTLS clients. Joining a user group can activate DENY ACLs.
-  if (const auto* const user = std::get_if<ChangeUser>(&admin_request.asked)) {
-    return user->existing != ChangeUser::Existing::rejected || options.tokens != nullptr ||
-           user->locked == FlagChange::yes || user->changes_groups();
+  if (const auto* const user = std::get_if<catalog::ChangeUser>(&admin_request.asked)) {
+    return user->existing != catalog::ChangeUser::Existing::rejected || options.tokens != nullptr ||
+           user->locked == catalog::FlagChange::yes || user->changes_groups();
   }
-  if (const auto* const rules = std::get_if<ChangeAcls>(&admin_request.asked)) {
+  if (const auto* const rules = std::get_if<catalog::ChangeAcls>(&admin_request.asked)) {
     return !rules->removed.empty() || rules->added.empty() ||
            std::ranges::any_of(
                rules->added, [](const auth::Acl& rule) { return rule.permission == auth::Permission::deny; });
   }
-  if (const auto* const settings = std::get_if<ConfigureOwner>(&admin_request.asked))
-    return std::ranges::any_of(settings->wanted.changes, is_about_access, &ConfigChange::key);
-  return std::holds_alternative<RemoveUser>(admin_request.asked);
+  if (const auto* const settings = std::get_if<catalog::ConfigureOwner>(&admin_request.asked))
+    return std::ranges::any_of(settings->wanted.changes, catalog::is_about_access,
+                               &catalog::ConfigChange::key);
+  return std::holds_alternative<catalog::RemoveUser>(admin_request.asked);
 }
 
-bool depends_on_group_count(const CatalogRequest& admin_request) {
-  return std::holds_alternative<CreateTopic>(admin_request.asked) ||
-         std::holds_alternative<RaiseRaftGroupCount>(admin_request.asked);
+bool depends_on_group_count(const catalog::CatalogRequest& admin_request) {
+  return std::holds_alternative<catalog::CreateTopic>(admin_request.asked) ||
+         std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked);
+}
+
+void drop_half(catalog::CatalogCommand& command) {
+  auto* const acls = std::get_if<catalog::command::ChangeAcls>(&command);
+  if (acls != nullptr && acls->added.size() > 1) acls->added.resize(acls->added.size() / 2);
+}
+
+Limit limit_of(catalog::Limit limit) {
+  switch (limit) {
+    case catalog::Limit::topics: return Limit::topics;
+    case catalog::Limit::partitions: return Limit::partitions;
+    case catalog::Limit::users: return Limit::users;
+    case catalog::Limit::acls: return Limit::acls;
+    case catalog::Limit::quotas: return Limit::quotas;
+    case catalog::Limit::settings: return Limit::settings;
+  }
+  ESC_UNREACHABLE("limit of the catalog");
 }
 
 }  // namespace
@@ -42,7 +62,7 @@ void AdminQueue::enqueue(AdminCall& call) {
   call.cursor = call.committed = call.expected = 0;
   call.term = Term(0);
   call.lost_leadership_at = 0;
-  for (CatalogRequest& admin_request : call.admin_requests)
+  for (catalog::CatalogRequest& admin_request : call.admin_requests)
     admin_request.settled = admin_request.settled || admin_request.outcome.code != wire::ErrorCode::none;
   calls_.push_back(call);
 }
@@ -80,7 +100,7 @@ void AdminQueue::note_revocations(AdminCall& call, std::size_t admin_requests) c
   if (call.validate_only || options.injected_bug == InjectedBug::revoked_early) return;
   if (std::ranges::none_of(
           std::span(call.admin_requests).first(admin_requests),
-          [&](const CatalogRequest& admin_request) { return revokes(options, admin_request); }))
+          [&](const catalog::CatalogRequest& admin_request) { return revokes(options, admin_request); }))
     return;
   call.revoked_at = context_.env().clock.since_boot();
   // An earlier change may have removed the permission, and other nodes may not have applied it yet.
@@ -96,7 +116,7 @@ std::uint32_t AdminQueue::reply_to_revocations(Index known) {
   return poll_waiting_calls(revocations_, [&](AdminCall& call) {
     if (!holds_everywhere(call, known)) {
       if (!context_.shutting_down()) return false;
-      for (CatalogRequest& admin_request : call.admin_requests) {
+      for (catalog::CatalogRequest& admin_request : call.admin_requests) {
         if (!revokes(context_.options(), admin_request)) continue;
         admin_request.reject(
             wire::ErrorCode::request_timed_out,
@@ -123,6 +143,20 @@ bool AdminQueue::holds_everywhere(const AdminCall& call, Index known) const {
 
 // --- proposals -------------------------------------------------------------------------------------
 
+catalog::ValidationContext AdminQueue::validation_context(const AdminCall& call) const {
+  return {.options = context_.options(),
+          .file_options = context_.file_options(),
+          .consumer_times = to_catalog(context_.options().groups_options.consumer_times),
+          .token_may_administer = context_.options().token_may_administer(),
+          .level = context_.cluster().level(),
+          .now = context_.router().time(),
+          .groups_in_use = groups_in_use(context_),
+          .prng = context_.env().prng,
+          .on_limit = [this, &call](catalog::Limit limit, const std::string& subject) {
+            if (!call.validate_only) context_.limits().reject(limit_of(limit), subject);
+          }};
+}
+
 // Proposes the admin requests one at a time, validating each after the previous one is applied. Returns true
 // when all outcomes are final.
 bool AdminQueue::propose(AdminCall& call) {
@@ -130,12 +164,14 @@ bool AdminQueue::propose(AdminCall& call) {
   while (master_.applied() >= call.last_index) {
     call.committed = std::max(call.committed, call.expected);
     if (call.cursor == call.admin_requests.size()) return stands(call);
-    CatalogRequest& admin_request = call.admin_requests[call.cursor];
-    std::optional<replica::CatalogCommand> command;
-    if (!admin_request.settled) command = validate_request(context_, master_, admin_request, false);
+    catalog::CatalogRequest& admin_request = call.admin_requests[call.cursor];
+    std::optional<catalog::CatalogCommand> command;
+    if (!admin_request.settled)
+      command = catalog::validate_request(validation_context(call), master_, admin_request);
+    if (command && context_.options().injected_bug == InjectedBug::half_a_change) drop_half(*command);
     if (command) {
       const auto index =
-          group_.append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(*command));
+          group_.append_command(logfmt::EntryKind::metadata, PartitionId(0), catalog::encode(*command));
       if (!index && index.error() == Errc::busy) return false;  // retry in the next iteration
       if (index) {
         call.last_index = *index;
@@ -153,14 +189,15 @@ bool AdminQueue::propose(AdminCall& call) {
 // Handles a validate_only call. The changes are applied to a copy of the catalog, so that each request sees
 // the effects of the earlier ones.
 void AdminQueue::validate(AdminCall& call) {
-  std::optional<replica::Catalog> copy;
+  const catalog::ValidationContext context = validation_context(call);
+  std::optional<catalog::Catalog> copy;
   while (call.cursor < call.admin_requests.size()) {
-    CatalogRequest& admin_request = call.admin_requests[call.cursor++];
+    catalog::CatalogRequest& admin_request = call.admin_requests[call.cursor++];
     if (admin_request.settled) continue;
-    const auto command = validate_request(context_, copy ? *copy : master_, admin_request, true);
+    const auto command = catalog::validate_request(context, copy ? *copy : master_, admin_request);
     if (!command || call.cursor == call.admin_requests.size()) continue;
     if (!copy) copy = master_;
-    copy->apply(copy->applied().next(), replica::encode(*command));
+    copy->apply(copy->applied().next(), catalog::encode(*command));
   }
 }
 
@@ -184,7 +221,7 @@ bool AdminQueue::stands(AdminCall& call) {
 // outcomes up to it are final. The remaining requests are reopened for the new leader.
 bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
   if (call.expected > call.committed) {
-    CatalogRequest& last = call.admin_requests[call.expected - 1];
+    catalog::CatalogRequest& last = call.admin_requests[call.expected - 1];
     if (call.lost_leadership_at == 0) call.lost_leadership_at = now;
     const bool patient = now - call.lost_leadership_at < AdminRelay::kLeaderTimeout &&
                          !context_.shutting_down() && !(call.automatic && group_.leader() == NodeId(0));
@@ -195,7 +232,7 @@ bool AdminQueue::settle_last(AdminCall& call, Nanos now) {
           wire::ErrorCode::request_timed_out,
           "this node lost leadership before the change was confirmed; check whether the change was applied");
       last.settled = true;
-    } else if (is_reflected_in_catalog(master_, last) && !forgets) {
+    } else if (catalog::is_reflected_in_catalog(master_, last) && !forgets) {
       call.committed = call.expected;
     }
     call.expected = call.committed;
@@ -223,7 +260,7 @@ bool AdminQueue::hand_over(AdminCall& call) {
 // never will be.
 void AdminQueue::reject_rest(AdminCall& call) {
   for (std::size_t i = call.committed; i < call.admin_requests.size(); ++i) {
-    CatalogRequest& admin_request = call.admin_requests[i];
+    catalog::CatalogRequest& admin_request = call.admin_requests[i];
     if (!admin_request.settled)
       admin_request.reject(wire::ErrorCode::not_controller,
                            "this node is not the controller; see controller_id in the metadata");

@@ -16,6 +16,7 @@
 #include "admin_relay.h"
 #include "authorization_lease.h"
 #include "catalog_progress.h"
+#include "esc/catalog/validation.h"
 #include "upgrade.h"
 
 namespace esc::broker {
@@ -29,7 +30,7 @@ class AdminQueue {
  public:
   // `group` is Raft group 0, and `master` is its committed catalog. `relay` forwards calls to the leader.
   // `leases` tracks the authorization leases of the other nodes.
-  AdminQueue(CoreContext& context, replica::RaftGroup& group, const replica::Catalog& master,
+  AdminQueue(CoreContext& context, replica::RaftGroup& group, const catalog::Catalog& master,
              const Upgrade& upgrade, AdminRelay& relay, const GivenLeases& leases)
       : context_(context),
         group_(group),
@@ -51,6 +52,7 @@ class AdminQueue {
   void known_at(NodeId node, Index index) { catalog_progress_.hear(node, index); }
 
  private:
+  [[nodiscard]] catalog::ValidationContext validation_context(const AdminCall& call) const;
   [[nodiscard]] bool propose(AdminCall& call);
   void validate(AdminCall& call);
   // Returns true if all outcomes are final. Some outcomes, such as rejections, need no Raft log entry. A
@@ -75,7 +77,7 @@ class AdminQueue {
 
   CoreContext& context_;
   replica::RaftGroup& group_;
-  const replica::Catalog& master_;
+  const catalog::Catalog& master_;
   const Upgrade& upgrade_;
   AdminRelay& relay_;
   const GivenLeases& leases_;

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kPayloadBytesMax = 1024 * 1024;  // slightly below a peer link's message limit
 constexpr Nanos kTryAgainAfter = kMillisecond;         // if the link is down or full
 
-bool open(const CatalogRequest& admin_request) {
+bool open(const catalog::CatalogRequest& admin_request) {
   return !admin_request.settled;
 }
 
@@ -25,20 +25,21 @@ Nanos response_timeout(const AdminCall& call) {
 // Returns how long to wait for a deposed leader. It no longer receives progress reports, so it responds to a
 // user change only after all authorization leases have expired.
 Nanos final_response_timeout(const AdminCall& call) {
-  const bool of_users = std::ranges::any_of(call.admin_requests, [](const CatalogRequest& admin_request) {
-    return std::holds_alternative<ChangeUser>(admin_request.asked) ||
-           std::holds_alternative<RemoveUser>(admin_request.asked);
-  });
+  const bool of_users =
+      std::ranges::any_of(call.admin_requests, [](const catalog::CatalogRequest& admin_request) {
+        return std::holds_alternative<catalog::ChangeUser>(admin_request.asked) ||
+               std::holds_alternative<catalog::RemoveUser>(admin_request.asked);
+      });
   return AdminRelay::kFinalResponseTimeout + (of_users ? AuthorizationLease::kOver : 0);
 }
 
-void settle(CatalogRequest& admin_request, wire::ErrorCode code, std::string message) {
+void settle(catalog::CatalogRequest& admin_request, wire::ErrorCode code, std::string message) {
   admin_request.reject(code, std::move(message));
   admin_request.settled = true;
 }
 
 void settle_all(AdminCall& call, wire::ErrorCode code, std::string_view message) {
-  for (CatalogRequest& admin_request : call.admin_requests) {
+  for (catalog::CatalogRequest& admin_request : call.admin_requests) {
     if (open(admin_request)) settle(admin_request, code, std::string(message));
   }
 }
@@ -50,11 +51,11 @@ std::vector<std::byte> encode_admin_requests(AdminCall& call) {
   ByteWriter writer(payload);
   writer.number(static_cast<std::uint8_t>(call.validate_only));
   call.requested_changes = 0;
-  for (CatalogRequest& admin_request : call.admin_requests) {
+  for (catalog::CatalogRequest& admin_request : call.admin_requests) {
     if (!open(admin_request)) continue;
     one.clear();
     ByteWriter of_one(one);
-    encode(admin_request.asked, of_one);
+    broker::encode(admin_request.asked, of_one);
     if (one.size() > kPayloadBytesMax / 2) {
       settle(
           admin_request, wire::ErrorCode::not_controller,
@@ -73,7 +74,7 @@ std::vector<std::byte> encode_admin_requests(AdminCall& call) {
 }  // namespace
 
 void AdminRelay::take(AdminCall& call, Nanos now) {
-  for (CatalogRequest& admin_request : call.admin_requests)
+  for (catalog::CatalogRequest& admin_request : call.admin_requests)
     admin_request.settled = admin_request.settled || admin_request.outcome.code != wire::ErrorCode::none;
   call.asked = NodeId(0);
   call.ask_at = now;
@@ -128,7 +129,7 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
 bool AdminRelay::should_stop_waiting(AdminCall& call, const View& view) {
   if (!hooks_.linked(call.asked)) return true;
   if (call.asked == view.leader) return false;
-  const auto may_repeat = [](const CatalogRequest& admin_request) {
+  const auto may_repeat = [](const catalog::CatalogRequest& admin_request) {
     return admin_request.settled || admin_request.repeatable();
   };
   if (!hooks_.sure(call.asked) || std::ranges::all_of(call.admin_requests, may_repeat)) return true;
@@ -140,7 +141,7 @@ void AdminRelay::ask(AdminCall& call, const View& view) {
   const std::vector<std::byte> payload = encode_admin_requests(call);
   if (call.requested_changes == 0) return;
   // advance() handles a missing response, because the reaction depends on the requests.
-  const auto tag = rpc_.call_once({RaftGroupId(0), view.leader},
+  const auto tag = rpc_.call_once({catalog::kCatalogGroup, view.leader},
                                   {.kind = kServiceAdmin, .timeout = response_timeout(call)}, payload,
                                   [this, &call](std::optional<peer::RpcResponse> response) {
                                     if (response) on_outcomes(call, response->payload);
@@ -162,7 +163,7 @@ void AdminRelay::lost(AdminCall& call, Nanos now) {
   call.ask_at = now;
   call.find_until = now + kLeaderTimeout;
   std::size_t left = call.requested_changes;
-  for (CatalogRequest& admin_request : call.admin_requests) {
+  for (catalog::CatalogRequest& admin_request : call.admin_requests) {
     if (left == 0) return;
     if (!open(admin_request)) continue;
     --left;
@@ -175,7 +176,7 @@ void AdminRelay::lost(AdminCall& call, Nanos now) {
 void AdminRelay::on_outcomes(AdminCall& call, ByteView payload) {
   ByteReader reader(payload);
   const Index index(reader.number<std::uint64_t>());
-  std::vector<AdminOutcome> outcomes;
+  std::vector<catalog::AdminOutcome> outcomes;
   while (!reader.failed() && !reader.at_end() && outcomes.size() < call.requested_changes)
     outcomes.push_back(decode_outcome(reader));
   if (!reader.at_end() || outcomes.size() != call.requested_changes) return;  // the call will time out
@@ -184,10 +185,10 @@ void AdminRelay::on_outcomes(AdminCall& call, ByteView payload) {
   call.find_until = last_now_ + call.find_for;  // excludes the leader's processing time
   call.last_index = std::max(call.last_index, index);
   auto outcome = outcomes.begin();
-  for (CatalogRequest& admin_request : call.admin_requests) {
+  for (catalog::CatalogRequest& admin_request : call.admin_requests) {
     if (outcome == outcomes.end()) break;
     if (!open(admin_request)) continue;
-    AdminOutcome& told = *outcome++;
+    catalog::AdminOutcome& told = *outcome++;
     // The node has lost leadership, so retry with the new leader.
     if (told.code == wire::ErrorCode::not_controller && (sure || admin_request.repeatable())) {
       call.ask_at = last_now_ + kAskAgainAfter;
@@ -206,7 +207,7 @@ std::unique_ptr<AdminCall> AdminRelay::accept(const peer::RpcCaller& caller, Byt
   ByteReader reader(payload);
   call->validate_only = reader.number<std::uint8_t>() != 0;
   while (!reader.at_end()) {
-    std::optional<CatalogRequest> admin_request = decode_admin_request(reader);
+    std::optional<catalog::CatalogRequest> admin_request = decode_admin_request(reader);
     if (!admin_request || call->admin_requests.size() == kAdminRequestsMax) return nullptr;
     call->admin_requests.push_back(*std::move(admin_request));
   }
@@ -222,7 +223,8 @@ void AdminRelay::respond(const AdminCall& call) {
   std::vector<std::byte> response;
   ByteWriter writer(response);
   writer.number(call.last_index.value());
-  for (const CatalogRequest& admin_request : call.admin_requests) encode(admin_request.outcome, writer);
+  for (const catalog::CatalogRequest& admin_request : call.admin_requests)
+    encode(admin_request.outcome, writer);
   // If the response is lost, the other node retries or reports an unknown outcome.
   rpc_.respond(*call.forwarder, response);
 }

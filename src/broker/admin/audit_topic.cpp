@@ -46,7 +46,7 @@ void AuditTopic::do_work(Nanos now) {
       !cluster.current())
     return;
   next_at_ = now + kAuditBatchEvery;
-  const replica::PartitionAssignment* const partition = ClusterView::partition(cluster.find(kAuditTopic), 0);
+  const catalog::PartitionAssignment* const partition = ClusterView::partition(cluster.find(kAuditTopic), 0);
   if (partition == nullptr) {
     next_at_ = now + kAuditTopicMadeAgainAfter;
     return create_topic();
@@ -59,7 +59,7 @@ void AuditTopic::do_work(Nanos now) {
 void AuditTopic::create_topic() {
   auto call = std::make_unique<AdminCall>();
   call->automatic = true;
-  call->admin_requests.emplace_back(CreateTopic{
+  call->admin_requests.emplace_back(catalog::CreateTopic{
       .topic = std::string(kAuditTopic),
       .partitions = 1,
       .settings = {{"retention.bytes", kAuditRetentionBytes}, {"retention.ms", kAuditRetentionMs}}});
@@ -98,7 +98,7 @@ std::vector<std::byte> AuditTopic::build_batch() {
   return batch;
 }
 
-void AuditTopic::send_batch(const replica::PartitionAssignment& partition) {
+void AuditTopic::send_batch(const catalog::PartitionAssignment& partition) {
   std::vector<std::byte> request;
   ByteWriter writer(request);
   writer.number(partition.id.value());

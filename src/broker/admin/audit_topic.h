@@ -42,7 +42,7 @@ class AuditTopic {
   void on_topic_created(const AdminCall&);
   void ask_for_producer(RaftGroupId group);
   [[nodiscard]] std::vector<std::byte> build_batch();
-  void send_batch(const replica::PartitionAssignment& partition);
+  void send_batch(const catalog::PartitionAssignment& partition);
   // Handles the outcome of this core's batch. If it was stored, removes its entries from the audit queue.
   void sent(Outcome outcome);
 

@@ -22,7 +22,7 @@ void AuthorizationWatch::do_work() {
   }
   // Hold a lease in observe mode too, so that clients need not wait when enforcement begins.
   const bool needs_lease =
-      context_.is_secured() || context_.options().authorization == AuthorizationMode::observe;
+      context_.is_secured() || context_.options().authorization == catalog::AuthorizationMode::observe;
   if (needs_lease && context_.cluster().level() >= FeatureLevel(3)) ask();
   confirm();
   if (lease_.extend(master_.applied())) {

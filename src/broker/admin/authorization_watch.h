@@ -23,7 +23,7 @@ class AuthorizationWatch {
  public:
   // `group` is Raft group 0, and `master` is its committed catalog.
   AuthorizationWatch(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group,
-                     const replica::Catalog& master)
+                     const catalog::Catalog& master)
       : context_(context), rpc_(rpc), group_(group), master_(master) {}
 
   // Handles kServiceLease.
@@ -42,7 +42,7 @@ class AuthorizationWatch {
   CoreContext& context_;
   peer::Rpc& rpc_;
   replica::RaftGroup& group_;
-  const replica::Catalog& master_;
+  const catalog::Catalog& master_;
   AuthorizationLease lease_;
   GivenLeases given_;
   Term term_;  // the last term in which this node led Raft group 0

@@ -4,9 +4,12 @@
 #include <utility>
 
 #include "esc/broker/process_inspector.h"
+#include "esc/catalog/validation.h"
 
 namespace esc::broker {
 namespace {
+
+static_assert(catalog::kTopicBudgetsMax == flight::kTopicBudgetsMax);
 
 struct BudgetCall : SideCall, RouterOwned {
   const ProcessInspector* inspector = nullptr;

@@ -7,7 +7,7 @@
 #include "../core/every_core.h"
 #include "../core/waiting_calls.h"
 #include "../produce/produce_queue.h"
-#include "admin_validation.h"
+#include "esc/catalog/validation.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/record_batch.h"
 
@@ -27,10 +27,10 @@ constexpr Nanos kCanaryPartitionsAgainAfter = kSecond;
 // clients.
 constexpr Nanos kCanaryLookEvery = kMillisecond;
 
-const replica::PartitionAssignment* canary_partition(const TopicView* topic, RaftGroupId group) {
+const catalog::PartitionAssignment* canary_partition(const TopicView* topic, RaftGroupId group) {
   if (topic == nullptr) return nullptr;
   const auto& all = topic->topic->partitions;
-  const auto found = std::ranges::find(all, group, &replica::PartitionAssignment::group);
+  const auto found = std::ranges::find(all, group, &catalog::PartitionAssignment::group);
   return found == all.end() ? nullptr : &*found;
 }
 
@@ -100,7 +100,7 @@ void Canaries::look_after(const replica::RaftGroup& replica, Nanos now) {
   if (last != nullptr && !last->landed) return;
   if (!replica.leading()) return settle(group, {.code = wire::ErrorCode::not_leader_or_follower});
   const TopicView* const topic = context_.cluster().find(wire::kCanaryTopic);
-  const replica::PartitionAssignment* const partition = canary_partition(topic, group);
+  const catalog::PartitionAssignment* const partition = canary_partition(topic, group);
   if (partition == nullptr) return make_partitions(now);
   send(group, *topic, partition->id, now);
 }
@@ -170,14 +170,14 @@ void Canaries::make_partitions(Nanos now) {
   auto call = std::make_unique<AdminCall>();
   call->automatic = true;
   if (topic == nullptr) {
-    CreateTopic admin_request{.topic = std::string(wire::kCanaryTopic), .partitions = missing};
+    catalog::CreateTopic admin_request{.topic = std::string(wire::kCanaryTopic), .partitions = missing};
     for (const auto& [key, value] : wire::kCanarySettings)
       admin_request.settings.emplace_back(std::string(key), std::string(value));
     call->admin_requests.emplace_back(std::move(admin_request));
   } else {
     const auto existing = static_cast<std::int32_t>(topic->topic->partitions.size());
     call->admin_requests.emplace_back(
-        AddPartitions{.topic = std::string(wire::kCanaryTopic), .total = existing + missing});
+        catalog::AddPartitions{.topic = std::string(wire::kCanaryTopic), .total = existing + missing});
   }
   call->finish = &with_component<&Canaries::made>;
   making_ = true;
@@ -186,7 +186,7 @@ void Canaries::make_partitions(Nanos now) {
 
 // Handles the outcome of make_partitions(). Losing the race against another node is not an error.
 void Canaries::made(const AdminCall& call) {
-  const AdminOutcome& outcome = call.admin_requests[0].outcome;
+  const catalog::AdminOutcome& outcome = call.admin_requests[0].outcome;
   making_ = false;
   any_update_ = true;
   const bool is_done = outcome.code == wire::ErrorCode::none;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "esc/base/state_records.h"
-#include "esc/replica/catalog.h"
+#include "esc/catalog/catalog.h"
 
 namespace esc::broker {
 
@@ -21,7 +21,7 @@ struct MetadataChange {
 
 class CommittedCatalog {
  public:
-  [[nodiscard]] const replica::Catalog& state() const { return state_; }
+  [[nodiscard]] const catalog::Catalog& state() const { return state_; }
 
   // Applies a catalog command that was just committed or is replayed from the WAL. Returns false if the
   // command is unknown because a later release wrote it.
@@ -37,7 +37,7 @@ class CommittedCatalog {
   [[nodiscard]] std::optional<MetadataChange> take_change();
 
  private:
-  replica::Catalog state_;
+  catalog::Catalog state_;
   Index saved_{0};  // the index that `state_` had applied when it was last written to a checkpoint
   bool subscribed_ = false;
   std::deque<MetadataChange> changes_;

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "../core/every_core.h"
-#include "admin_validation.h"
 #include "esc/base/byte_codec.h"
 #include "esc/broker/services.h"
+#include "esc/catalog/validation.h"
 
 namespace esc::broker {
 namespace {
@@ -44,7 +44,7 @@ bool still_allowed(const CoreContext& context, const AdminCall& call) {
 }
 
 void reject_outdated(AdminCall& call) {
-  for (CatalogRequest& admin_request : call.admin_requests) {
+  for (catalog::CatalogRequest& admin_request : call.admin_requests) {
     if (admin_request.settled) continue;
     admin_request.reject(
         wire::ErrorCode::not_controller,
@@ -165,7 +165,7 @@ void Controller::on_requested_changes(ByteView payload) {
   for (std::uint32_t i = 0; i < count && i < kRequestedChangesMax; ++i) {
     std::string name = reader.text();
     if (master_.find(std::string_view(name)) == nullptr)
-      call->admin_requests.emplace_back(CreateTopic{.topic = std::move(name)});
+      call->admin_requests.emplace_back(catalog::CreateTopic{.topic = std::move(name)});
   }
   if (!reader.at_end() || call->admin_requests.empty()) return;
   ++queued_changes_;
@@ -177,9 +177,9 @@ void Controller::on_requested_changes(ByteView payload) {
 // Addresses are not compared, because each node's own file defines its address.
 void Controller::compare_nodes() {
   if (master_.nodes().nodes.empty()) return;
-  const auto list = [](const std::vector<replica::NodeRecord>& nodes) {
+  const auto list = [](const std::vector<NodeRecord>& nodes) {
     std::string text;
-    for (const replica::NodeRecord& node : nodes)
+    for (const NodeRecord& node : nodes)
       text += (text.empty() ? "" : " ") + std::to_string(node.node.value());
     return text;
   };

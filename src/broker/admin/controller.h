@@ -68,7 +68,7 @@ class Controller {
   peer::Rpc& rpc_;
   replica::RaftGroup& group_;
   CommittedCatalog& committed_;
-  const replica::Catalog& master_;  // the state of `committed_`
+  const catalog::Catalog& master_;  // the state of `committed_`
   NodeWatch watch_;
   CatalogAge age_;
   NodeId reported_;  // the leader to which this node reported the index `reported_until_`

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "admin_validation.h"
 #include "esc/base/byte_codec.h"
 #include "esc/broker/services.h"
 
@@ -15,6 +14,15 @@ constexpr peer::RpcMethod kCountCores{
     .kind = kServiceCoresRequest, .timeout = kSecond, .resend_after = 100 * kMillisecond};
 
 }  // namespace
+
+std::vector<RaftGroupId> groups_in_use(const CoreContext& context) {
+  std::vector<RaftGroupId> groups;
+  for (std::uint32_t id = 0; id < context.options().groups; ++id) {
+    const bool begun = context.cluster().group(RaftGroupId(id)).last_leader != NodeId(0);
+    if (id < context.options().first_groups() || begun) groups.emplace_back(id);
+  }
+  return groups;
+}
 
 bool InitialSizing::advance(Nanos now) {
   if (!master_.never_had_topics() || own_cores() == 0) return true;
@@ -40,9 +48,9 @@ bool InitialSizing::grow(Nanos now) {
   if (wanted == first) return true;
   // An uncommitted entry could be an administrator's change of the same number.
   if (!wanted || group_.commit_index() < group_.core().last_index()) return false;
-  const replica::SetRaftGroupCount command{{.groups = *wanted, .later = *wanted - first}};
+  const catalog::command::SetRaftGroupCount command{{.groups = *wanted, .later = *wanted - first}};
   attempt_.proposal =
-      group_.append_command(logfmt::EntryKind::metadata, PartitionId(0), replica::encode(command))
+      group_.append_command(logfmt::EntryKind::metadata, PartitionId(0), catalog::encode(command))
           .value_or(Index(0));
   if (std::exchange(attempt_.timed_out, false)) attempt_.deadline = now + kTimeout;
   return false;
@@ -55,7 +63,7 @@ std::optional<std::uint32_t> InitialSizing::wanted_groups() {
   for (const auto& [node, cores] : attempt_.cores) fewest = std::min(fewest, cores);
   const auto staying =
       std::ranges::count_if(nodes, [](const NodeView& node) { return !node.record.leaving; });
-  std::optional wanted = raft_groups_for(first, fewest, static_cast<std::uint32_t>(staying));
+  std::optional wanted = catalog::raft_groups_for(first, fewest, static_cast<std::uint32_t>(staying));
   if (wanted == first) return wanted;
   for (const NodeView& node : nodes) {
     if (node.record.leaving || attempt_.cores.contains(node.record.node)) continue;

@@ -16,6 +16,11 @@
 
 namespace esc::broker {
 
+// Returns the Raft groups that can receive new partitions. A Raft group that was added to a running cluster
+// starts only after all nodes have opened their replicas of it. Such a Raft group is excluded until it has
+// elected its first leader.
+[[nodiscard]] std::vector<RaftGroupId> groups_in_use(const CoreContext& context);
+
 class InitialSizing {
  public:
   // How long each leader delays topic creation. Clients usually time out after 30 seconds.
@@ -23,7 +28,7 @@ class InitialSizing {
 
   // `group` is Raft group 0.
   InitialSizing(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group,
-                const replica::Catalog& master)
+                const catalog::Catalog& master)
       : context_(context), rpc_(rpc), group_(group), master_(master) {}
 
   // Returns true if topics may be created and administrators may change the number.
@@ -53,7 +58,7 @@ class InitialSizing {
   CoreContext& context_;
   peer::Rpc& rpc_;
   replica::RaftGroup& group_;
-  const replica::Catalog& master_;
+  const catalog::Catalog& master_;
   Attempt attempt_;
   std::set<NodeId> asked_;  // the nodes with a call in flight
 };

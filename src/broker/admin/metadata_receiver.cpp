@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "../core/settings.h"
 #include "../requests/clients.h"
 
 namespace esc::broker {
@@ -71,7 +72,7 @@ std::uint32_t MetadataReceiver::do_work() {
 void MetadataReceiver::notify_partitions(const TopicView& view) {
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     const RaftGroupId id = group->id();
-    for (const replica::PartitionAssignment& assignment : view.topic->partitions) {
+    for (const catalog::PartitionAssignment& assignment : view.topic->partitions) {
       replica::Partition* const partition = assignment.group == id ? group->find(assignment.id) : nullptr;
       if (partition != nullptr) apply_to(view.settings, *partition);
     }
@@ -107,8 +108,8 @@ void MetadataReceiver::notify_group(replica::RaftGroup& group, bool new_nodes) {
 }
 
 void MetadataReceiver::warn_if_leaving() {
-  const replica::NodeList& nodes = context_.cluster().catalog().nodes();
-  const replica::NodeRecord* own = nodes.find(context_.options().node);
+  const NodeList& nodes = context_.cluster().catalog().nodes();
+  const NodeRecord* own = nodes.find(context_.options().node);
   // A joining node replays older node lists that do not include it.
   const bool removed = std::ranges::find(nodes.removed, context_.options().node) != nodes.removed.end();
   if (own != nullptr ? !own->leaving : !removed) return;

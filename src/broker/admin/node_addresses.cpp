@@ -15,15 +15,15 @@ constexpr Nanos kUntilTaken = 500 * kMillisecond;
 constexpr Nanos kUnseen = 10 * kSecond;
 
 // Returns true if this is the node's client address or peer address.
-bool lives_at(const replica::NodeRecord& node, const std::string& host, std::uint16_t port) {
+bool lives_at(const NodeRecord& node, const std::string& host, std::uint16_t port) {
   return (node.host == host && node.port == port) || (node.peer_host == host && node.peer_port == port);
 }
 
-bool same_home(const replica::NodeRecord& a, const replica::NodeRecord& b) {
+bool same_home(const NodeRecord& a, const NodeRecord& b) {
   return a.host == b.host && a.port == b.port && a.peer_host == b.peer_host && a.peer_port == b.peer_port;
 }
 
-void move(replica::NodeRecord& record, const replica::NodeRecord& home) {
+void move(NodeRecord& record, const NodeRecord& home) {
   record.host = home.host;
   record.port = home.port;
   record.peer_host = home.peer_host;
@@ -31,13 +31,13 @@ void move(replica::NodeRecord& record, const replica::NodeRecord& home) {
 }
 
 // Returns the reason why the node cannot use its new addresses, or an empty string if it can.
-std::string reject_address(const replica::NodeRecord& moved, const std::vector<replica::NodeRecord>& nodes,
-                           FeatureLevel level, const std::function<bool(NodeId)>& here) {
+std::string reject_address(const NodeRecord& moved, const std::vector<NodeRecord>& nodes, FeatureLevel level,
+                           const std::function<bool(NodeId)>& here) {
   if (!usable_address(moved.host, moved.port) || !usable_address(moved.peer_host, moved.peer_port))
     return "the node's configuration file has an address that cannot be connected to";
   if (level < kLevelWithNames && !numeric_address(moved.peer_host))
     return "the peer address must be an IP address until you run esctl cluster upgrade --finalize";
-  for (const replica::NodeRecord& other : nodes) {
+  for (const NodeRecord& other : nodes) {
     // Skip disconnected nodes, because their addresses may have changed too.
     if (other.node == moved.node || !here(other.node)) continue;
     const bool of_clients = lives_at(other, moved.host, moved.port);
@@ -60,37 +60,37 @@ bool usable_address(const std::string& host, std::uint16_t port) {
   return !host.empty() && host.size() <= kHostBytesMax && port != 0 && host != "0.0.0.0" && host != "::";
 }
 
-const replica::NodeRecord* NodeAddresses::find(NodeId node) const {
+const NodeRecord* NodeAddresses::find(NodeId node) const {
   if (node == own_.node) return own_.peer_port == 0 ? nullptr : &own_;
-  const auto found = std::ranges::find(reported_, node, &replica::NodeRecord::node);
+  const auto found = std::ranges::find(reported_, node, &NodeRecord::node);
   return found == reported_.end() ? nullptr : &*found;
 }
 
 std::vector<std::byte> NodeAddresses::next_update(const View& view) {
   if (view.leader == NodeId(0) || own_.peer_port == 0) return {};
   if (std::exchange(reported_to_, view.leader) != view.leader) next_update_ = 0;
-  const replica::NodeRecord* const known = view.list->find(own_.node);
+  const NodeRecord* const known = view.list->find(own_.node);
   if ((known != nullptr && same_home(*known, own_)) || view.now < next_update_) return {};
   next_update_ = view.now + (view.list->nodes.empty() ? kUnseen : kUntilTaken);
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
-  write_fields(writer, replica::NodeList{.nodes = {own_}, .removed = {}});
+  write_fields(writer, NodeList{.nodes = {own_}, .removed = {}});
   return payload;
 }
 
 void NodeAddresses::on_report(NodeId from, ByteView payload) {
   ByteReader reader(payload);
-  replica::NodeList said = read_fields<replica::NodeList>(reader);
+  NodeList said = read_fields<NodeList>(reader);
   if (!reader.at_end() || said.nodes.size() != 1 || said.nodes[0].node != from) return;
-  std::erase_if(reported_, [from](const replica::NodeRecord& each) { return each.node == from; });
+  std::erase_if(reported_, [from](const NodeRecord& each) { return each.node == from; });
   reported_.push_back(std::move(said.nodes[0]));
 }
 
-std::vector<NodeAddresses::Rejected> NodeAddresses::settle(replica::NodeList& nodes, FeatureLevel level,
+std::vector<NodeAddresses::Rejected> NodeAddresses::settle(NodeList& nodes, FeatureLevel level,
                                                            const std::function<bool(NodeId)>& here) const {
-  const std::vector<replica::NodeRecord> before = nodes.nodes;
-  for (replica::NodeRecord& record : nodes.nodes) {
-    const replica::NodeRecord* const home = find(record.node);
+  const std::vector<NodeRecord> before = nodes.nodes;
+  for (NodeRecord& record : nodes.nodes) {
+    const NodeRecord* const home = find(record.node);
     if (home != nullptr && here(record.node)) move(record, *home);
   }
   // Repeat until stable, because a rejected node keeps its old address, which can cause a new conflict.

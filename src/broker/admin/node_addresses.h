@@ -17,9 +17,9 @@
 
 #include "esc/base/bytes.h"
 #include "esc/base/feature_level.h"
+#include "esc/base/node_record.h"
 #include "esc/base/units.h"
 #include "esc/obs/log.h"
-#include "esc/replica/node_record.h"
 
 namespace esc::broker {
 
@@ -33,13 +33,13 @@ class NodeAddresses {
  public:
   // `own` holds this node's addresses from the configuration file. If `own` has no peer port, the node sends
   // no reports.
-  explicit NodeAddresses(replica::NodeRecord own) : own_(std::move(own)) {}
+  explicit NodeAddresses(NodeRecord own) : own_(std::move(own)) {}
 
   // --- at every node ---
   struct View {
     Nanos now = 0;
     NodeId leader;  // The leader of Raft group 0, or 0 if it is unknown, disconnected or this node.
-    const replica::NodeList* list = nullptr;  // the locally committed node list
+    const NodeList* list = nullptr;  // the locally committed node list
   };
   // Returns the report to send to the leader, or an empty vector if none is due.
   [[nodiscard]] std::vector<std::byte> next_update(const View& view);
@@ -54,14 +54,14 @@ class NodeAddresses {
   };
   // Writes the reported addresses into `nodes` and returns the rejected changes. The callback `here` must
   // return true if the given node is running and connected. Only the reports of such nodes are applied.
-  [[nodiscard]] std::vector<Rejected> settle(replica::NodeList& nodes, FeatureLevel level,
+  [[nodiscard]] std::vector<Rejected> settle(NodeList& nodes, FeatureLevel level,
                                              const std::function<bool(NodeId)>& here) const;
 
  private:
-  [[nodiscard]] const replica::NodeRecord* find(NodeId node) const;
+  [[nodiscard]] const NodeRecord* find(NodeId node) const;
 
-  replica::NodeRecord own_;
-  std::vector<replica::NodeRecord> reported_;  // the latest reports of the other nodes
+  NodeRecord own_;
+  std::vector<NodeRecord> reported_;  // the latest reports of the other nodes
   NodeId reported_to_;
   Nanos next_update_ = 0;
 };

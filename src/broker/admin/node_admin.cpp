@@ -4,6 +4,7 @@
 
 #include "../core/every_core.h"
 #include "esc/broker/services.h"
+#include "esc/catalog/placement.h"
 #include "esc/raft/core.h"
 
 namespace esc::broker {
@@ -18,9 +19,9 @@ std::string name_of(NodeId node) {
 }
 
 // Returns this node's record from the configuration, or one without addresses if it is not listed.
-replica::NodeRecord own_record(const BrokerOptions& options) {
-  const auto own = std::ranges::find(options.nodes, options.node, &replica::NodeRecord::node);
-  return own == options.nodes.end() ? replica::NodeRecord{.node = options.node} : *own;
+NodeRecord own_record(const BrokerOptions& options) {
+  const auto own = std::ranges::find(options.nodes, options.node, &NodeRecord::node);
+  return own == options.nodes.end() ? NodeRecord{.node = options.node} : *own;
 }
 
 // Returns true if a Raft group of this core may still count the node as a member.
@@ -38,12 +39,7 @@ NodeAdmin::NodeAdmin(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& g
       upgrade_(upgrade),
       node_addresses_(own_record(context.options())) {}
 
-replica::NodeList NodeAdmin::current(const replica::Catalog& master, const BrokerOptions& options) {
-  if (!master.nodes().nodes.empty()) return master.nodes();
-  return {.nodes = options.nodes, .removed = {}};
-}
-
-std::uint32_t NodeAdmin::do_work(Nanos now, const replica::Catalog& master, Index known) {
+std::uint32_t NodeAdmin::do_work(Nanos now, const catalog::Catalog& master, Index known) {
   if (!group_.leading() || group_.term() != term_) {
     // An uncommitted proposal may be lost when leadership changes.
     pending_ = Index(0);
@@ -62,7 +58,7 @@ std::uint32_t NodeAdmin::do_work(Nanos now, const replica::Catalog& master, Inde
   return work;
 }
 
-std::uint32_t NodeAdmin::respond(const replica::Catalog& master, Index known) {
+std::uint32_t NodeAdmin::respond(const catalog::Catalog& master, Index known) {
   std::uint32_t work = 0;
   while (!admin_requests_.empty()) {
     NodeChangeRequest& admin_request = admin_requests_.front();
@@ -78,7 +74,7 @@ std::uint32_t NodeAdmin::respond(const replica::Catalog& master, Index known) {
   return work;
 }
 
-bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const replica::Catalog& master) {
+bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const catalog::Catalog& master) {
   if (!group_.leading()) {
     admin_request.code = wire::ErrorCode::not_controller;
     admin_request.message = "this node is not the controller; see controller_id in the metadata";
@@ -95,7 +91,7 @@ bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const replica::Ca
         ", and restart this node (see \"Grow a single node\" in docs/operations.md)";
     return true;
   }
-  replica::NodeList nodes = current(master, context_.options());
+  NodeList nodes = catalog::nodes_of(master, context_.options());
   if (admin_request.remove) {
     request_remove(admin_request, nodes);
   } else {
@@ -105,7 +101,7 @@ bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const replica::Ca
   return admin_request.code != wire::ErrorCode::none || propose(nodes, admin_request.index);
 }
 
-std::string NodeAdmin::reject_add(const replica::NodeList& nodes, const replica::NodeRecord& added) {
+std::string NodeAdmin::reject_add(const NodeList& nodes, const NodeRecord& added) {
   if (nodes.find(added.node) != nullptr)
     return name_of(added.node) +
            " already exists with different addresses or a different rack. To move it, change cluster.nodes "
@@ -119,7 +115,7 @@ std::string NodeAdmin::reject_add(const replica::NodeList& nodes, const replica:
   };
   if (same(added.host, added.port, added.peer_host, added.peer_port))
     return "the client address and the peer address are the same; use different ports";
-  for (const replica::NodeRecord& other : nodes.nodes) {
+  for (const NodeRecord& other : nodes.nodes) {
     for (const auto& [host, port] :
          {std::pair(other.host, other.port), std::pair(other.peer_host, other.peer_port)}) {
       if (same(added.host, added.port, host, port) || same(added.peer_host, added.peer_port, host, port))
@@ -129,10 +125,10 @@ std::string NodeAdmin::reject_add(const replica::NodeList& nodes, const replica:
   return {};
 }
 
-void NodeAdmin::request_add(NodeChangeRequest& admin_request, replica::NodeList& nodes) {
-  const auto known = std::ranges::find(nodes.nodes, admin_request.record.node, &replica::NodeRecord::node);
+void NodeAdmin::request_add(NodeChangeRequest& admin_request, NodeList& nodes) {
+  const auto known = std::ranges::find(nodes.nodes, admin_request.record.node, &NodeRecord::node);
   if (known != nodes.nodes.end() && *known == admin_request.record) return;  // a repeated request
-  replica::NodeRecord staying = admin_request.record;
+  NodeRecord staying = admin_request.record;
   staying.leaving = true;
   if (known != nodes.nodes.end() && *known == staying) {  // cancels a decommission
     known->leaving = false;
@@ -151,12 +147,12 @@ void NodeAdmin::request_add(NodeChangeRequest& admin_request, replica::NodeList&
     return;
   }
   nodes.nodes.push_back(admin_request.record);
-  std::ranges::sort(nodes.nodes, {}, &replica::NodeRecord::node);
+  std::ranges::sort(nodes.nodes, {}, &NodeRecord::node);
   std::erase(nodes.removed, admin_request.record.node);
 }
 
-std::string NodeAdmin::reject_remove(const replica::NodeList& nodes, NodeId node) const {
-  for (const replica::NodeRecord& other : nodes.nodes) {
+std::string NodeAdmin::reject_remove(const NodeList& nodes, NodeId node) const {
+  for (const NodeRecord& other : nodes.nodes) {
     if (other.leaving) return name_of(other.node) + " is being decommissioned; wait until that has finished";
   }
   if (nodes.nodes.size() == 1) return "the only node of a cluster cannot be removed";
@@ -180,8 +176,8 @@ std::string NodeAdmin::reject_remove(const replica::NodeList& nodes, NodeId node
          " voters would be up, which is not a majority; first start the other nodes or add a node";
 }
 
-void NodeAdmin::request_remove(NodeChangeRequest& admin_request, replica::NodeList& nodes) {
-  const auto found = std::ranges::find(nodes.nodes, admin_request.record.node, &replica::NodeRecord::node);
+void NodeAdmin::request_remove(NodeChangeRequest& admin_request, NodeList& nodes) {
+  const auto found = std::ranges::find(nodes.nodes, admin_request.record.node, &NodeRecord::node);
   if (found == nodes.nodes.end()) {
     admin_request.code = wire::ErrorCode::resource_not_found;
     admin_request.message = "no such node";
@@ -196,9 +192,9 @@ void NodeAdmin::request_remove(NodeChangeRequest& admin_request, replica::NodeLi
   found->leaving = true;
 }
 
-bool NodeAdmin::propose(const replica::NodeList& nodes, Index& index) {
+bool NodeAdmin::propose(const NodeList& nodes, Index& index) {
   const auto proposed = group_.append_command(logfmt::EntryKind::metadata, PartitionId(0),
-                                              replica::encode(replica::SetNodes{nodes}));
+                                              catalog::encode(catalog::command::SetNodes{nodes}));
   if (!proposed) return false;  // no room or no longer the leader; handled in the next iteration
   index = pending_ = *proposed;
   return true;
@@ -206,7 +202,7 @@ bool NodeAdmin::propose(const replica::NodeList& nodes, Index& index) {
 
 // --- address changes -------------------------------------------------------------------------------
 
-void NodeAdmin::report_address(Nanos now, const replica::Catalog& master) {
+void NodeAdmin::report_address(Nanos now, const catalog::Catalog& master) {
   const NodeId leader = group_.leader();
   const NodeId told = leader == context_.options().node || !group_.linked(leader) ? NodeId(0) : leader;
   const std::vector<std::byte> next_update =
@@ -217,20 +213,20 @@ void NodeAdmin::report_address(Nanos now, const replica::Catalog& master) {
 
 // The first replicated node list comes from this node's configuration file. It must include every Raft
 // member, because a missing member would be removed.
-bool NodeAdmin::has_all_members(const replica::NodeList& nodes) const {
+bool NodeAdmin::has_all_members(const NodeList& nodes) const {
   const raft::Configuration& members = group_.core().configuration();
   return std::ranges::all_of(members.incarnations, [&](const raft::MemberIncarnation& member) {
     return nodes.find(member.node) != nullptr;
   });
 }
 
-void NodeAdmin::propose_address_changes(Nanos now, const replica::Catalog& master) {
+void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& master) {
   if (now < next_settling_ || context_.options().nodes.size() < 2) return;
   next_settling_ = now + kSettleInterval;
   // A new cluster sets its feature level first.
   if (upgrade_.initial_level_pending()) return;
-  const replica::NodeList before = current(master, context_.options());
-  replica::NodeList nodes = before;
+  const NodeList before = catalog::nodes_of(master, context_.options());
+  NodeList nodes = before;
   const auto rejected = node_addresses_.settle(nodes, context_.cluster().level(), [&](NodeId node) {
     return node == context_.options().node || group_.linked(node);
   });
@@ -244,7 +240,7 @@ void NodeAdmin::propose_address_changes(Nanos now, const replica::Catalog& maste
   if (nodes == before || !has_all_members(nodes)) return;
   Index index;
   if (!propose(nodes, index)) return;
-  for (const replica::NodeRecord& node : nodes.nodes) {
+  for (const NodeRecord& node : nodes.nodes) {
     if (*before.find(node.node) == node) continue;
     context_.log().info("node_moved", {{"node", node.node},
                                        {"clients", node.host + ":" + std::to_string(node.port)},
@@ -255,13 +251,13 @@ void NodeAdmin::propose_address_changes(Nanos now, const replica::Catalog& maste
 
 // --- the second step of a decommission -------------------------------------------------------------
 
-void NodeAdmin::finish_removal(Nanos now, const replica::Catalog& master) {
+void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
   const auto& nodes = master.nodes().nodes;
-  const auto leaving = std::ranges::find_if(nodes, &replica::NodeRecord::leaving);
+  const auto leaving = std::ranges::find_if(nodes, &NodeRecord::leaving);
   if (leaving == nodes.end() || checking_) return;
   if (nobody_counts_ == leaving->node) {
-    replica::NodeList rest = master.nodes();
-    std::erase_if(rest.nodes, &replica::NodeRecord::leaving);
+    NodeList rest = master.nodes();
+    std::erase_if(rest.nodes, &NodeRecord::leaving);
     rest.removed.push_back(leaving->node);
     std::ranges::sort(rest.removed);
     Index index;

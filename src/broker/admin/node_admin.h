@@ -23,7 +23,7 @@ struct Request;
 struct NodeChangeRequest : Call, RouterOwned, ListNode<NodeChangeRequest> {
   Request* request = nullptr;
   bool remove = false;
-  replica::NodeRecord record;  // a removal uses only the node id
+  NodeRecord record;  // a removal uses only the node id
   wire::ErrorCode code = wire::ErrorCode::none;
   std::string message;
   Index index;  // the Raft index of the proposal; 0 if there is none
@@ -38,32 +38,28 @@ class NodeAdmin {
   void enqueue(NodeChangeRequest& admin_request) { admin_requests_.push_back(admin_request); }
   // Advances pending changes. `master` is the committed catalog, and `known` is the catalog index that all
   // local cores have applied.
-  std::uint32_t do_work(Nanos now, const replica::Catalog& master, Index known);
+  std::uint32_t do_work(Nanos now, const catalog::Catalog& master, Index known);
 
   // Handles kServiceHome, in which another node reports its addresses.
   void on_address_report(NodeId from, ByteView payload) { node_addresses_.on_report(from, payload); }
 
-  // Returns the node list of the catalog, or that of the configuration file if the catalog has none.
-  [[nodiscard]] static replica::NodeList current(const replica::Catalog& master,
-                                                 const BrokerOptions& options);
   // Returns the reason why the node cannot be added, or an empty string if it can.
-  [[nodiscard]] static std::string reject_add(const replica::NodeList& nodes,
-                                              const replica::NodeRecord& added);
+  [[nodiscard]] static std::string reject_add(const NodeList& nodes, const NodeRecord& added);
 
  private:
-  std::uint32_t respond(const replica::Catalog& master, Index known);
+  std::uint32_t respond(const catalog::Catalog& master, Index known);
   // Proposes or rejects the change. Returns false if the Raft log has no room and the caller must retry.
-  [[nodiscard]] bool apply_change(NodeChangeRequest& admin_request, const replica::Catalog& master);
-  void request_add(NodeChangeRequest& admin_request, replica::NodeList& nodes);
-  void request_remove(NodeChangeRequest& admin_request, replica::NodeList& nodes);
-  [[nodiscard]] std::string reject_remove(const replica::NodeList& nodes, NodeId node) const;
-  [[nodiscard]] bool propose(const replica::NodeList& nodes, Index& index);
-  void report_address(Nanos now, const replica::Catalog& master);
+  [[nodiscard]] bool apply_change(NodeChangeRequest& admin_request, const catalog::Catalog& master);
+  void request_add(NodeChangeRequest& admin_request, NodeList& nodes);
+  void request_remove(NodeChangeRequest& admin_request, NodeList& nodes);
+  [[nodiscard]] std::string reject_remove(const NodeList& nodes, NodeId node) const;
+  [[nodiscard]] bool propose(const NodeList& nodes, Index& index);
+  void report_address(Nanos now, const catalog::Catalog& master);
   // Proposes a new node list if nodes have reported new addresses.
-  void propose_address_changes(Nanos now, const replica::Catalog& master);
+  void propose_address_changes(Nanos now, const catalog::Catalog& master);
   // Returns true if the list includes every member of Raft group 0.
-  [[nodiscard]] bool has_all_members(const replica::NodeList& nodes) const;
-  void finish_removal(Nanos now, const replica::Catalog& master);
+  [[nodiscard]] bool has_all_members(const NodeList& nodes) const;
+  void finish_removal(Nanos now, const catalog::Catalog& master);
   void check_leaving(NodeId node);
 
   CoreContext& context_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "../core/settings.h"
 #include "esc/base/assert.h"
 
 namespace esc::broker {
@@ -91,7 +92,7 @@ void Reconciler::plan_all(replica::RaftGroup& group, RaftGroupState& state) cons
   std::vector<bool> wanted(next.value(), false);
   for (const auto& [name, view] : cluster.topics()) {
     plan_topic(group, view, state);
-    for (const replica::PartitionAssignment& assignment : view.topic->partitions)
+    for (const catalog::PartitionAssignment& assignment : view.topic->partitions)
       wanted[assignment.id.value()] = true;
   }
   sort_by_id(state);
@@ -111,17 +112,17 @@ void Reconciler::plan_changes(replica::RaftGroup& group, RaftGroupState& state) 
   sort_by_id(state);
   for (const Change& change : changes_) {
     if (change.version <= state.done) continue;
-    for (const replica::PartitionAssignment& removed : change.what.removed) {
+    for (const catalog::PartitionAssignment& removed : change.what.removed) {
       if (removed.group == group.id() && group.find(removed.id) != nullptr) plan_removal(removed.id, state);
     }
   }
 }
 
 void Reconciler::plan_topic(replica::RaftGroup& group, const TopicView& view, RaftGroupState& state) {
-  const replica::Topic& topic = *view.topic;
+  const catalog::Topic& topic = *view.topic;
   const replica::RollRules rules = roll_rules(view.settings);
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-    const replica::PartitionAssignment& assignment = topic.partitions[i];
+    const catalog::PartitionAssignment& assignment = topic.partitions[i];
     if (assignment.group != group.id()) continue;
     replica::Partition* const partition = group.find(assignment.id);
     if (partition != nullptr) apply_to(view.settings, *partition);

@@ -45,9 +45,9 @@ bool Upgrade::initial_level_pending() const {
 void Upgrade::look(Nanos now) {
   next_look_ = now + kLookInterval;
   const NodeId self = context_.options().node;
-  const std::vector<replica::NodeRecord>& changed = master_.nodes().nodes;
+  const std::vector<NodeRecord>& changed = master_.nodes().nodes;
   looked_.clear();
-  for (const replica::NodeRecord& record : changed.empty() ? context_.options().nodes : changed) {
+  for (const NodeRecord& record : changed.empty() ? context_.options().nodes : changed) {
     const auto known = std::ranges::find(nodes_, record.node, &NodeFeatureLevel::node);
     looked_.push_back(known != nodes_.end() ? *known : NodeFeatureLevel{.node = record.node});
     if (record.node == self || group_.linked(record.node))

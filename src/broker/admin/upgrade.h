@@ -40,7 +40,7 @@ struct FeatureLevelRequest : Call, RouterOwned, ListNode<FeatureLevelRequest> {
 class Upgrade {
  public:
   // `group` is Raft group 0.
-  Upgrade(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group, const replica::Catalog& master)
+  Upgrade(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group, const catalog::Catalog& master)
       : context_(context), rpc_(rpc), group_(group), master_(master) {}
 
   std::uint32_t do_work(Nanos now);
@@ -71,7 +71,7 @@ class Upgrade {
   CoreContext& context_;
   peer::Rpc& rpc_;
   replica::RaftGroup& group_;
-  const replica::Catalog& master_;        // the committed cluster metadata
+  const catalog::Catalog& master_;        // the committed cluster metadata
   std::vector<NodeFeatureLevel> nodes_;   // sorted by node id
   std::vector<NodeFeatureLevel> looked_;  // a scratch buffer for look()
   std::vector<std::byte> reported_;       // a scratch buffer for notify()

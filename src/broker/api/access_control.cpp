@@ -46,7 +46,7 @@ constexpr std::string_view kAclTooEarly =
 // Returns the reason, if any, why the client cannot use the ACL APIs.
 Obstacle obstacle(const CoreContext& context, const Request& request) {
   if (context.cluster().level() < kLevelOfAcls) return kTooEarly;
-  const bool off = context.options().authorization == AuthorizationMode::off;
+  const bool off = context.options().authorization == catalog::AuthorizationMode::off;
   return off && !request.client().administrator ? kOff : Obstacle{};
 }
 
@@ -56,7 +56,8 @@ Obstacle obstacle_to_changes(CoreContext& context, const Request& request) {
   if (const Obstacle rejection = obstacle(context, request); rejection.code != ErrorCode::none)
     return rejection;
   const ErrorCode rejection = Access(context, request).check_cluster(auth::Operation::alter);
-  if (context.options().authorization == AuthorizationMode::observe && !request.client().administrator)
+  if (context.options().authorization == catalog::AuthorizationMode::observe &&
+      !request.client().administrator)
     return kOnlyObserved;
   return {rejection, rejection == ErrorCode::none ? std::string_view() : kNotAuthorized};
 }
@@ -85,7 +86,7 @@ std::optional<auth::AclFilter> filter_of(const wire::AclFilter& asked) {
 
 // Returns the matching ACLs, sorted by resource type, pattern type and name. Adds the number examined to
 // `compared`.
-std::vector<const auth::Acl*> find_acls(const replica::Catalog& catalog, const auth::AclFilter& filter,
+std::vector<const auth::Acl*> find_acls(const catalog::Catalog& catalog, const auth::AclFilter& filter,
                                         std::size_t& compared) {
   std::vector<const auth::Acl*> found;
   const auto look_at = [&](const std::set<auth::Acl>& rules) {
@@ -159,7 +160,7 @@ void respond_to_creations(Broker& broker, AdminCall& call) {
   const auto& state = *static_cast<const Creations*>(call.request->state);
   for (std::size_t i = 0; i < state.results.size(); ++i) {
     if (state.admin_requests[i] == kNotAsked) continue;
-    const AdminOutcome& outcome = call.admin_requests[state.admin_requests[i]].outcome;
+    const catalog::AdminOutcome& outcome = call.admin_requests[state.admin_requests[i]].outcome;
     state.results[i].error_code = outcome.code;
     if (!outcome.message.empty()) state.results[i].error_message = std::string_view(outcome.message);
   }
@@ -186,13 +187,13 @@ void respond_to_deletions(Broker& broker, AdminCall& call) {
     result.error_code = deletions[i].rejection.code;
     if (!deletions[i].rejection.message.empty()) result.error_message = deletions[i].rejection.message;
     if (deletions[i].found_nothing) {
-      const AdminOutcome& outcome = call.admin_requests.back().outcome;
+      const catalog::AdminOutcome& outcome = call.admin_requests.back().outcome;
       result.error_code = outcome.code;
       if (!outcome.message.empty()) result.error_message = std::string_view(outcome.message);
     }
     for (; at < deletions[i].admin_requests_end; ++at) {
       const auto& [asked, outcome, settled] = call.admin_requests[at];
-      for (const auth::Acl& acl : std::get<ChangeAcls>(asked).removed) {
+      for (const auth::Acl& acl : std::get<catalog::ChangeAcls>(asked).removed) {
         Response::MatchingAcl& listed_acl = matching[i].emplace_back();
         listed_acl.error_code = outcome.code;
         if (!outcome.message.empty()) listed_acl.error_message = std::string_view(outcome.message);
@@ -258,10 +259,11 @@ void handle_create_acls(Broker& broker, Request& request) {
       results[i] = {ErrorCode::unsupported_version, kAclTooEarly};
       continue;
     }
-    const bool full = call->admin_requests.empty() ||
-                      std::get<ChangeAcls>(call->admin_requests.back().asked).added.size() == kAclsPerRequest;
-    if (full) call->admin_requests.emplace_back(ChangeAcls{});
-    std::get<ChangeAcls>(call->admin_requests.back().asked).added.push_back(std::move(acl));
+    const bool full =
+        call->admin_requests.empty() ||
+        std::get<catalog::ChangeAcls>(call->admin_requests.back().asked).added.size() == kAclsPerRequest;
+    if (full) call->admin_requests.emplace_back(catalog::ChangeAcls{});
+    std::get<catalog::ChangeAcls>(call->admin_requests.back().asked).added.push_back(std::move(acl));
     admin_requests[i] = call->admin_requests.size() - 1;
   }
   states[0] = {results, admin_requests};
@@ -292,15 +294,15 @@ void handle_delete_acls(Broker& broker, Request& request) {
       deletions[i].found_nothing = rules.empty();
       any_found_nothing = any_found_nothing || rules.empty();
       for (std::size_t at = 0; at < rules.size(); ++at) {
-        if (at % kAclsPerRequest == 0) call->admin_requests.emplace_back(ChangeAcls{});
-        std::get<ChangeAcls>(call->admin_requests.back().asked).removed.push_back(*rules[at]);
+        if (at % kAclsPerRequest == 0) call->admin_requests.emplace_back(catalog::ChangeAcls{});
+        std::get<catalog::ChangeAcls>(call->admin_requests.back().asked).removed.push_back(*rules[at]);
       }
     }
     deletions[i].admin_requests_end = call->admin_requests.size();
   }
   // A missing ACL may have just been deleted, and an isolated node may still apply it. This empty change
   // completes only when no node uses the old ACLs.
-  if (any_found_nothing) call->admin_requests.emplace_back(ChangeAcls{});
+  if (any_found_nothing) call->admin_requests.emplace_back(catalog::ChangeAcls{});
   states[0] = deletions;
   request.state = states.data();
   submit_acls(broker, std::move(call));

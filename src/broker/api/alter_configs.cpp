@@ -9,18 +9,18 @@
 #include "../core/access.h"
 #include "../requests/authentication.h"
 #include "../requests/respond.h"
-#include "../settings/node_settings.h"
 #include "client_call.h"
 #include "esc/auth/node_access.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
+#include "esc/catalog/node_settings.h"
 #include "esc/wire/api/incremental_alter_configs.h"
 #include "handlers.h"
 
 namespace esc::broker {
 namespace {
 
-using Operation = ConfigChange::Operation;
+using Operation = catalog::ConfigChange::Operation;
 
 template <class Response>
 void respond_to_alteration(Broker& broker, AdminCall& call) {
@@ -32,11 +32,11 @@ void respond_to_alteration(Broker& broker, AdminCall& call) {
     const auto& [asked, outcome, settled] = call.admin_requests[i];
     results[i].error_code = outcome.code;
     if (!outcome.message.empty()) results[i].error_message = std::string_view(outcome.message);
-    if (const auto* of_topic = std::get_if<ConfigureTopic>(&asked)) {
-      results[i].resource_type = kResourceTopic;
+    if (const auto* of_topic = std::get_if<catalog::ConfigureTopic>(&asked)) {
+      results[i].resource_type = catalog::kResourceTopic;
       results[i].resource_name = of_topic->topic;
     } else {
-      const replica::SettingsOwner& owner = std::get<ConfigureOwner>(asked).owner;
+      const catalog::SettingsOwner& owner = std::get<catalog::ConfigureOwner>(asked).owner;
       results[i].resource_type = owner.type;
       results[i].resource_name = owner.name;
     }
@@ -51,8 +51,8 @@ using Named = std::map<std::pair<std::int8_t, std::string_view>, std::size_t>;
 
 // An admin request under construction.
 struct Draft {
-  CatalogRequest& admin_request;
-  SettingsChange& wanted;  // part of `admin_request`
+  catalog::CatalogRequest& admin_request;
+  catalog::SettingsChange& wanted;  // part of `admin_request`
   const BrokerOptions& of_file;
   bool may_change_access = false;
   std::set<std::string_view> keys{};
@@ -108,14 +108,14 @@ namespace {
 
 void Draft::add(Operation operation, std::string_view name, wire::NullableString value) {
   // The checks below, the catalog and nodes of earlier releases know only the released name of a setting.
-  const auto* const configure = std::get_if<ConfigureOwner>(&admin_request.asked);
-  const bool is_node_setting = configure != nullptr && configure->owner.type == kResourceBroker;
+  const auto* const configure = std::get_if<catalog::ConfigureOwner>(&admin_request.asked);
+  const bool is_node_setting = configure != nullptr && configure->owner.type == catalog::kResourceBroker;
   const std::string_view key = is_node_setting ? released_setting_name(name) : name;
   if (!keys.insert(key).second)
     admin_request.reject(wire::ErrorCode::invalid_request, shown(name) + " is specified more than once");
   if (!value && operation != Operation::remove)
     admin_request.reject(wire::ErrorCode::invalid_config, shown(name) + " has no value");
-  if (is_about_access(key) && !may_change_access) {
+  if (catalog::is_about_access(key) && !may_change_access) {
     admin_request.reject(wire::ErrorCode::cluster_authorization_failed,
                          "only an administrator may change " + std::string(standard_setting_name(key)) +
                              "; authenticate as an administrator, or run esctl config set with --socket "
@@ -124,7 +124,7 @@ void Draft::add(Operation operation, std::string_view name, wire::NullableString
   const bool with_value = value && operation != Operation::remove;
   // The controller checks its own file, which may differ from this node's.
   if (with_value && may_change_access) {
-    if (const Status status = check_against_file(of_file, key, *value); !status)
+    if (const Status status = catalog::check_against_file(of_file, key, *value); !status)
       admin_request.reject(wire::ErrorCode::invalid_config, status.error().message);
   }
   wanted.changes.push_back(
@@ -148,17 +148,18 @@ Draft add_admin_request(CoreContext& context, AdminCall& call, Named& named, std
     call.admin_requests[before->second].reject(wire::ErrorCode::invalid_request,
                                                "the request names this resource more than once");
   }
-  if (type == kResourceTopic) {
-    CatalogRequest& admin_request =
-        call.admin_requests.emplace_back(ConfigureTopic{.topic = std::string(name)});
+  if (type == catalog::kResourceTopic) {
+    catalog::CatalogRequest& admin_request =
+        call.admin_requests.emplace_back(catalog::ConfigureTopic{.topic = std::string(name)});
     if (rejection != wire::ErrorCode::none) admin_request.reject(rejection, std::string(kNotAuthorized));
-    return {admin_request, std::get<ConfigureTopic>(admin_request.asked).wanted, context.file_options()};
+    return {admin_request, std::get<catalog::ConfigureTopic>(admin_request.asked).wanted,
+            context.file_options()};
   }
-  CatalogRequest& admin_request =
-      call.admin_requests.emplace_back(ConfigureOwner{.owner = {.type = type, .name = std::string(name)}});
+  catalog::CatalogRequest& admin_request = call.admin_requests.emplace_back(
+      catalog::ConfigureOwner{.owner = {.type = type, .name = std::string(name)}});
   if (rejection != wire::ErrorCode::none) {
     admin_request.reject(rejection, std::string(kNotAuthorized));
-  } else if (type != kResourceBroker && (type != kResourceGroup || name.empty())) {
+  } else if (type != catalog::kResourceBroker && (type != catalog::kResourceGroup || name.empty())) {
     admin_request.reject(wire::ErrorCode::invalid_request,
                          "only topics (2), brokers (4) and named consumer groups (32) can be configured");
   } else if (context.cluster().level() < FeatureLevel(2)) {
@@ -167,8 +168,8 @@ Draft add_admin_request(CoreContext& context, AdminCall& call, Named& named, std
         "dynamic settings of nodes and consumer groups need feature level 2: upgrade all nodes, "
         "then run esctl cluster upgrade --finalize. Until then, use the configuration file");
   }
-  return {admin_request, std::get<ConfigureOwner>(admin_request.asked).wanted, context.file_options(),
-          request.client().administrator && is_person(request.client())};
+  return {admin_request, std::get<catalog::ConfigureOwner>(admin_request.asked).wanted,
+          context.file_options(), request.client().administrator && is_person(request.client())};
 }
 
 }  // namespace

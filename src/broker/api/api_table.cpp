@@ -53,8 +53,8 @@ constexpr auth::Operation kMayAlter = auth::Operation::alter;
   }
 
 constexpr std::array<ApiRules, wire::kApis.size()> kApiRules = {
-    ESC_API(produce, kAclPerResource, .quota = QuotaKind::produced_bytes),
-    ESC_API(fetch, kAclPerResource, .quota = QuotaKind::fetched_bytes),
+    ESC_API(produce, kAclPerResource, .quota = catalog::QuotaKind::produced_bytes),
+    ESC_API(fetch, kAclPerResource, .quota = catalog::QuotaKind::fetched_bytes),
     ESC_API(list_offsets, kAclPerResource),
     // The handler decides whether to wait for the catalog, because the request may list only brokers.
     ESC_API(metadata, kAclPerResource, .needs_current_catalog = false, .is_lookup = true),
@@ -69,8 +69,8 @@ constexpr std::array<ApiRules, wire::kApis.size()> kApiRules = {
     ESC_API(list_groups, kAclPerResource),
     ESC_API(sasl_handshake, kNoAcl, .before_authentication = true, .needs_current_catalog = false),
     ESC_API(api_versions, kNoAcl, .before_authentication = true, .needs_current_catalog = false),
-    ESC_API(create_topics, kAclPerResource, .quota = QuotaKind::mutations),
-    ESC_API(delete_topics, kAclPerResource, .quota = QuotaKind::mutations),
+    ESC_API(create_topics, kAclPerResource, .quota = catalog::QuotaKind::mutations),
+    ESC_API(delete_topics, kAclPerResource, .quota = catalog::QuotaKind::mutations),
     ESC_API(delete_records, kAclPerResource),
     ESC_API(init_producer_id, kAclPerResource, .needs_current_catalog = false),
     ESC_API(offset_for_leader_epoch, kAclPerResource),
@@ -86,7 +86,7 @@ constexpr std::array<ApiRules, wire::kApis.size()> kApiRules = {
     ESC_API(alter_configs, kAclPerResource),
     ESC_API(describe_log_dirs, on_cluster<wire::DescribeLogDirsResponse>(kMayDescribe)),
     ESC_API(sasl_authenticate, kNoAcl, .before_authentication = true, .needs_current_catalog = false),
-    ESC_API(create_partitions, kAclPerResource, .quota = QuotaKind::mutations),
+    ESC_API(create_partitions, kAclPerResource, .quota = catalog::QuotaKind::mutations),
     ESC_API(delete_groups, kAclPerResource),
     ESC_API(elect_leaders, {kMayAlter, &deny_elect_leaders}),
     ESC_API(incremental_alter_configs, kAclPerResource),

@@ -25,12 +25,12 @@ constexpr FeatureLevel kLevelOfQuotas{3};
 struct EntityPart {
   std::string_view type;
   std::uint8_t bit;
-  std::string replica::QuotaEntity::* name;
+  std::string catalog::QuotaEntity::* name;
 };
 constexpr std::array kEntityParts = {
-    EntityPart{"user", replica::QuotaEntity::kUser, &replica::QuotaEntity::user},
-    EntityPart{"client-id", replica::QuotaEntity::kClient, &replica::QuotaEntity::client},
-    EntityPart{"ip", replica::QuotaEntity::kAddress, &replica::QuotaEntity::address}};
+    EntityPart{"user", catalog::QuotaEntity::kUser, &catalog::QuotaEntity::user},
+    EntityPart{"client-id", catalog::QuotaEntity::kClient, &catalog::QuotaEntity::client},
+    EntityPart{"ip", catalog::QuotaEntity::kAddress, &catalog::QuotaEntity::address}};
 
 // Returns null for an unknown entity type.
 const EntityPart* find_part(std::string_view type) {
@@ -39,14 +39,14 @@ const EntityPart* find_part(std::string_view type) {
 }
 
 std::string name_in_quota(const EntityPart& part, std::string_view name) {
-  if (part.bit != replica::QuotaEntity::kAddress) return std::string(name);
+  if (part.bit != catalog::QuotaEntity::kAddress) return std::string(name);
   return auth::canonical_host(name).value_or(std::string(name));
 }
 
 // --- changes ----------------------------------------------------------------------------------------------
 
 // Returns the reason why the client cannot change quotas, or the code NONE if it can.
-AdminOutcome obstacle_to_quotas(CoreContext& context, const Request& request) {
+catalog::AdminOutcome obstacle_to_quotas(CoreContext& context, const Request& request) {
   if (context.cluster().level() < kLevelOfQuotas) {
     return {.code = ErrorCode::unsupported_version,
             .message =
@@ -57,9 +57,9 @@ AdminOutcome obstacle_to_quotas(CoreContext& context, const Request& request) {
   return {.code = rejection, .message = std::string(kNotAuthorized)};
 }
 
-CatalogRequest quota_request(const wire::AlterClientQuotasRequest::Entry& asked,
-                             const AdminOutcome& obstacle) {
-  ChangeQuota wanted;
+catalog::CatalogRequest quota_request(const wire::AlterClientQuotasRequest::Entry& asked,
+                                      const catalog::AdminOutcome& obstacle) {
+  catalog::ChangeQuota wanted;
   std::string problem;
   for (const auto& [type, name] : asked.entity) {
     const EntityPart* const part = find_part(type);
@@ -75,7 +75,7 @@ CatalogRequest quota_request(const wire::AlterClientQuotasRequest::Entry& asked,
   }
   for (const auto& op : asked.ops)
     wanted.changes.push_back({.key = std::string(op.key), .value = op.value, .removed = op.remove});
-  CatalogRequest admin_request{.asked = std::move(wanted), .outcome = obstacle};
+  catalog::CatalogRequest admin_request{.asked = std::move(wanted), .outcome = obstacle};
   if (obstacle.code == ErrorCode::none && !problem.empty())
     admin_request.reject(ErrorCode::invalid_request, std::move(problem));
   return admin_request;
@@ -104,7 +104,7 @@ void respond_to_alter_quotas(Broker& broker, AdminCall& call) {
   const std::span entries(static_cast<AlteredQuotas::Entry*>(call.request->state),
                           call.admin_requests.size());
   for (std::size_t i = 0; i < entries.size(); ++i) {
-    const AdminOutcome& outcome = call.admin_requests[i].outcome;
+    const catalog::AdminOutcome& outcome = call.admin_requests[i].outcome;
     entries[i].error_code = outcome.code;
     if (!outcome.message.empty()) entries[i].error_message = std::string_view(outcome.message);
   }
@@ -124,7 +124,7 @@ struct FilterProblem {
 };
 
 FilterProblem filter_problem(const QuotaFilter& filter) {
-  using Entity = replica::QuotaEntity;
+  using Entity = catalog::QuotaEntity;
   std::uint32_t named = 0;
   for (const auto& [type, match, name] : filter.components) {
     const EntityPart* const part = find_part(type);
@@ -143,7 +143,7 @@ FilterProblem filter_problem(const QuotaFilter& filter) {
   return {};
 }
 
-bool passes(const QuotaFilter& filter, const replica::QuotaEntity& entity) {
+bool passes(const QuotaFilter& filter, const catalog::QuotaEntity& entity) {
   std::uint32_t named = 0;
   for (const auto& [type, match, name] : filter.components) {
     const EntityPart& part = *find_part(type);
@@ -166,12 +166,13 @@ void handle_alter_client_quotas(Broker& broker, Request& request) {
     return broker.request_manager().protocol_error(request, "no memory for the response");
   auto call = std::make_unique<AdminCall>(request, &respond_to_alter_quotas, asked->validate_only);
   request.state = entries.data();
-  const AdminOutcome obstacle = obstacle_to_quotas(broker.context(), request);
+  const catalog::AdminOutcome obstacle = obstacle_to_quotas(broker.context(), request);
   for (const auto& entry : asked->entries) call->admin_requests.push_back(quota_request(entry, obstacle));
   // Do not contact the controller if every entry is already rejected.
-  const bool rejected = std::ranges::all_of(call->admin_requests, [](const CatalogRequest& admin_request) {
-    return admin_request.outcome.code != ErrorCode::none;
-  });
+  const bool rejected =
+      std::ranges::all_of(call->admin_requests, [](const catalog::CatalogRequest& admin_request) {
+        return admin_request.outcome.code != ErrorCode::none;
+      });
   if (!rejected) return submit_client_call(broker, std::move(call));
   if (!call->validate_only) audit_admin_requests(broker.context(), request.client(), call->admin_requests);
   call->finish(broker, *call);

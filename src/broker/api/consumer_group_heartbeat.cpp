@@ -145,7 +145,7 @@ class Describer {
   std::span<Described::TopicPartitions> named(const coord::Partitions& partitions) {
     const auto topics = lists_.of(partitions);
     for (Described::TopicPartitions& topic : topics) {
-      const replica::Topic* known = cluster_.catalog().find(replica::TopicId(topic.topic_id.bytes));
+      const catalog::Topic* known = cluster_.catalog().find(TopicId(topic.topic_id.bytes));
       if (known != nullptr) topic.topic_name = known->name;
     }
     return topics;
@@ -217,7 +217,7 @@ struct ConsumerDescribeCall final : CoordinatorCall {
       for (const auto& partition : partitions) {
         if (seen != nullptr && *seen == partition.topic) continue;
         seen = &partition.topic;
-        const replica::Topic* const topic = cluster.catalog().find(replica::TopicId(partition.topic.bytes));
+        const catalog::Topic* const topic = cluster.catalog().find(TopicId(partition.topic.bytes));
         if (topic != nullptr &&
             access.check_topic(auth::Operation::describe, topic->name) != wire::ErrorCode::none)
           return false;

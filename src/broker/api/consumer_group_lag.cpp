@@ -10,7 +10,7 @@
 #include "../groups/coordinators.h"
 #include "../groups/lag_survey.h"
 #include "../requests/respond.h"
-#include "../settings/node_settings.h"
+#include "esc/catalog/node_settings.h"
 #include "handlers.h"
 
 namespace esc::broker {
@@ -55,8 +55,8 @@ void LagResponse::done() {
   response.group_state = to_string(view.phase);
   response.partitions = partitions;
   response.muted =
-      code == wire::ErrorCode::none &&
-      is_muted(broker.context().cluster().catalog().settings_of({.type = kResourceGroup, .name = view.id}));
+      code == wire::ErrorCode::none && catalog::is_muted(broker.context().cluster().catalog().settings_of(
+                                           {.type = catalog::kResourceGroup, .name = view.id}));
   broker.request_manager().respond(*request, response);
 }
 

@@ -226,7 +226,7 @@ struct OffsetFetchCall final : CoordinatorCall {
 
 // Resolves a topic id to its name.
 void name_topic(const ClusterView& cluster, const wire::Uuid& id, FetchedTopic& wanted) {
-  const TopicView* const view = cluster.find(replica::TopicId(id.bytes));
+  const TopicView* const view = cluster.find(TopicId(id.bytes));
   wanted.id = id;
   if (view == nullptr)
     wanted.code = wire::ErrorCode::unknown_topic_id;

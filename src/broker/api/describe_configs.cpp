@@ -8,10 +8,11 @@
 #include <tuple>
 
 #include "../core/access.h"
+#include "../core/settings.h"
 #include "../requests/respond.h"
-#include "../settings/node_settings.h"
-#include "../settings/topic_keys.h"
 #include "esc/base/setting_aliases.h"
+#include "esc/catalog/node_settings.h"
+#include "esc/catalog/topic_keys.h"
 #include "esc/wire/api/group_lag.h"
 #include "esc/wire/api/list_config_resources.h"
 #include "handlers.h"
@@ -40,10 +41,10 @@ bool names_keys(const Resource& resource) {
 struct Alike {
   std::int8_t type;
   bool named;
-  const replica::Settings* own;                       // overrides of a topic or consumer group
+  const catalog::Settings* own;                       // overrides of a topic or consumer group
   std::optional<std::vector<std::string_view>> keys;  // requested keys; nullopt means all
 
-  Alike(const Resource& resource, const replica::Settings* settings)
+  Alike(const Resource& resource, const catalog::Settings* settings)
       : type(resource.resource_type), named(!resource.resource_name.empty()), own(settings) {
     if (names_keys(resource))
       keys.emplace(resource.configuration_keys->begin(), resource.configuration_keys->end());
@@ -59,7 +60,7 @@ bool is_this_node(const CoreContext& context, std::string_view name);
 void add_standard_names(std::vector<Setting>& settings);
 void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
             DescribedResource& described);
-std::vector<Setting> settings_of_group(const BrokerOptions& options, const replica::Settings& own);
+std::vector<Setting> settings_of_group(const BrokerOptions& options, const catalog::Settings& own);
 
 }  // namespace
 
@@ -73,7 +74,7 @@ void handle_describe_configs(Broker& broker, Request& request) {
   std::map<Alike, DescribedResource> described;
   const std::string other_node = "send the request to the node that it names; this is node " +
                                  std::to_string(broker.context().options().node.value());
-  const auto describe_as = [&](const Resource& resource, const replica::Settings* own, auto&& settings_of) {
+  const auto describe_as = [&](const Resource& resource, const catalog::Settings* own, auto&& settings_of) {
     const auto [found, added] = described.try_emplace(Alike(resource, own));
     if (added) {
       found->second.settings = settings_of();
@@ -95,7 +96,7 @@ void handle_describe_configs(Broker& broker, Request& request) {
         access.check_settings(auth::Operation::describe_configs, resource.resource_type, name);
     if (rejection != wire::ErrorCode::none) {
       reject(rejection, kNotAuthorized);
-    } else if (resource.resource_type == kResourceTopic) {
+    } else if (resource.resource_type == catalog::kResourceTopic) {
       const TopicView* view = broker.context().cluster().find(name);
       if (view == nullptr) {
         reject(wire::ErrorCode::unknown_topic_or_partition, "no such topic");
@@ -104,12 +105,12 @@ void handle_describe_configs(Broker& broker, Request& request) {
       results[i].configs = describe_as(resource, &view->topic->overrides, [&] {
         return settings_of_topic(broker.context(), view->settings, view->topic->overrides, true);
       });
-    } else if (resource.resource_type == kResourceGroup && !name.empty()) {
-      const replica::Settings& own = broker.context().cluster().catalog().settings_of(
-          {.type = kResourceGroup, .name = std::string(name)});
+    } else if (resource.resource_type == catalog::kResourceGroup && !name.empty()) {
+      const catalog::Settings& own = broker.context().cluster().catalog().settings_of(
+          {.type = catalog::kResourceGroup, .name = std::string(name)});
       results[i].configs =
           describe_as(resource, &own, [&] { return settings_of_group(broker.context().options(), own); });
-    } else if (resource.resource_type != kResourceBroker) {
+    } else if (resource.resource_type != catalog::kResourceBroker) {
       reject(wire::ErrorCode::invalid_request,
              "only topics (2), brokers (4) and consumer groups (32) have configurations");
     } else if (!is_this_node(broker.context(), name)) {
@@ -127,7 +128,8 @@ void handle_describe_configs(Broker& broker, Request& request) {
 void handle_list_config_resources(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::ListConfigResourcesRequest>(request);
   if (asked == nullptr) return;
-  constexpr std::array<std::int8_t, 5> kKinds = {kResourceTopic, kResourceBroker, 8, 16, kResourceGroup};
+  constexpr std::array<std::int8_t, 5> kKinds = {catalog::kResourceTopic, catalog::kResourceBroker, 8, 16,
+                                                 catalog::kResourceGroup};
   const auto is_known = [&](std::int8_t type) { return std::ranges::find(kKinds, type) != kKinds.end(); };
   if (!std::ranges::all_of(asked->resource_types, is_known)) {
     wire::ListConfigResourcesResponse rejection;
@@ -141,18 +143,18 @@ void handle_list_config_resources(Broker& broker, Request& request) {
   std::vector<std::string> nodes;
   std::vector<wire::ListConfigResourcesResponse::Resource> found;
   // Version 0 lists only client metrics subscriptions, and escd has none.
-  if (request.header.version > 0 && wants(kResourceBroker)) {
+  if (request.header.version > 0 && wants(catalog::kResourceBroker)) {
     for (const NodeView& node : broker.context().cluster().nodes())
       nodes.push_back(std::to_string(node.record.node.value()));
-    for (const std::string& node : nodes) found.push_back({node, kResourceBroker});
+    for (const std::string& node : nodes) found.push_back({node, catalog::kResourceBroker});
   }
-  if (request.header.version > 0 && wants(kResourceTopic)) {
+  if (request.header.version > 0 && wants(catalog::kResourceTopic)) {
     for (const auto& [name, view] : broker.context().cluster().topics())
-      found.push_back({name, kResourceTopic});
+      found.push_back({name, catalog::kResourceTopic});
   }
-  if (request.header.version > 0 && wants(kResourceGroup)) {
+  if (request.header.version > 0 && wants(catalog::kResourceGroup)) {
     for (const auto& [owner, settings] : broker.context().cluster().catalog().settings()) {
-      if (owner.type == kResourceGroup) found.push_back({owner.name, kResourceGroup});
+      if (owner.type == catalog::kResourceGroup) found.push_back({owner.name, catalog::kResourceGroup});
     }
   }
   wire::ListConfigResourcesResponse response;
@@ -210,25 +212,25 @@ void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
   }
 }
 
-std::vector<Setting> settings_of_group(const BrokerOptions& options, const replica::Settings& own) {
+std::vector<Setting> settings_of_group(const BrokerOptions& options, const catalog::Settings& own) {
   std::vector<Setting> all;
-  const coord::ConsumerTimes built_in;
-  for (const ConsumerGroupKey& key : group_keys()) {
+  const catalog::ConsumerTimes built_in = to_catalog(coord::ConsumerTimes());
+  for (const catalog::ConsumerGroupKey& key : catalog::group_keys()) {
     Setting& setting = all.emplace_back();
     setting.key = key.name;
-    setting.type = ConfigType::int32;
+    setting.type = catalog::ConfigType::int32;
     setting.documentation = key.documentation;
-    if (const std::string* const value = find_setting(own, key.name))
+    if (const std::string* const value = catalog::find_setting(own, key.name))
       setting.layers.push_back({std::string(key.name), *value, Source::group});
     setting.add_file("group." + std::string(key.name),
-                     std::to_string(options.groups_options.consumer_times.*key.field),
+                     std::to_string(to_catalog(options.groups_options.consumer_times).*key.field),
                      std::to_string(built_in.*key.field));
   }
   Setting& muted = all.emplace_back();
   muted.key = wire::kMutedSetting;
-  muted.type = ConfigType::boolean;
+  muted.type = catalog::ConfigType::boolean;
   muted.documentation = "Whether the console hides its warning while the consumer group has no members";
-  if (const std::string* const value = find_setting(own, muted.key))
+  if (const std::string* const value = catalog::find_setting(own, muted.key))
     muted.layers.push_back({std::string(muted.key), *value, Source::group});
   muted.add_file(muted.key, "false", "false");
   return all;

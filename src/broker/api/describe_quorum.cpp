@@ -86,7 +86,7 @@ void respond_with_quorum(Broker& broker, Request& request, const wire::DescribeQ
 std::span<const wire::DescribeQuorumResponse::Node> describe_nodes(const ClusterView& cluster,
                                                                    const QuorumRoom& room) {
   for (std::size_t i = 0; i < room.nodes.size(); ++i) {
-    const replica::NodeRecord& record = cluster.nodes()[i].record;
+    const NodeRecord& record = cluster.nodes()[i].record;
     room.listeners[i] = {kListener, record.host, record.port};
     room.nodes[i] = {to_wire(record.node), room.listeners.subspan(i, 1)};
   }

@@ -30,12 +30,12 @@ struct TopicPartitionsDescriber {
     answer.topic_authorized_operations = access.authorized_operations(auth::ResourceType::topic, name);
     const TopicView* const view = cluster.find(name);
     if (view == nullptr) {
-      const bool valid = topic_name_problem(name) == nullptr;
+      const bool valid = catalog::topic_name_problem(name) == nullptr;
       answer.error_code =
           valid ? wire::ErrorCode::unknown_topic_or_partition : wire::ErrorCode::invalid_topic;
       return 0;
     }
-    const replica::Topic& topic = *view->topic;
+    const catalog::Topic& topic = *view->topic;
     answer.topic_id = to_uuid(topic.id);
     const std::size_t count =
         std::min(left, topic.partitions.size() - std::min(first, topic.partitions.size()));

@@ -41,7 +41,7 @@ struct ElectState {
 struct Election {
   wire::String topic;
   std::int32_t index = 0;
-  const replica::PartitionAssignment* partition = nullptr;  // null if the partition does not exist
+  const catalog::PartitionAssignment* partition = nullptr;  // null if the partition does not exist
 };
 
 ElectState* make_state(CoreContext& context, Request& request, const std::vector<Election>& rows,
@@ -120,7 +120,7 @@ std::vector<Election> rows_of(const ClusterView& cluster, const wire::ElectLeade
   // A request for all partitions omits those that need no election.
   for (const auto& [name, view] : cluster.topics()) {
     for (std::size_t i = 0; i < view.topic->partitions.size(); ++i) {
-      const replica::PartitionAssignment& partition = view.topic->partitions[i];
+      const catalog::PartitionAssignment& partition = view.topic->partitions[i];
       if (evaluate(cluster, partition.group, asked.election_type == kUnclean) !=
           wire::ErrorCode::election_not_needed)
         rows.push_back({name, static_cast<std::int32_t>(i), &partition});

@@ -84,7 +84,8 @@ class ResponseList {
     response.responses = topics_.first(topics_used_);
     // Topic names point into the session, which could close while the response waits. Topic ids are copied.
     const bool lasts = session_id == 0 || request_.header.version >= kTopicIdsSince;
-    broker.quotas().use(request_.connection, QuotaKind::fetched_bytes, static_cast<double>(record_bytes_));
+    broker.quotas().use(request_.connection, catalog::QuotaKind::fetched_bytes,
+                        static_cast<double>(record_bytes_));
     broker.leader_hints().respond(request_, response, lasts && record_bytes_ == 0);
   }
 
@@ -146,7 +147,7 @@ void handle_fetch(Broker& broker, Request& request) {
   if (fetch == nullptr) return;
   const bool by_id = request.header.version >= kTopicIdsSince;
   // Other clients that share the quota have exhausted it.
-  if (broker.quotas().debt(request.connection, QuotaKind::fetched_bytes) >= kMillisecond)
+  if (broker.quotas().debt(request.connection, catalog::QuotaKind::fetched_bytes) >= kMillisecond)
     return respond_with_nothing(broker, request, *fetch, by_id);
   const auto session = broker.fetch_sessions().open(*request.connection, *fetch, by_id);
   if (!session) return reject(broker, request, session.error());

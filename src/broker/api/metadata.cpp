@@ -53,7 +53,7 @@ struct Builder {
   std::size_t orders_seen = 0;  // position in the topic creations, which are in request order
 
   wire::MetadataResponse::Topic topic(const TopicView& view) {
-    const replica::Topic& known = *view.topic;
+    const catalog::Topic& known = *view.topic;
     wire::MetadataResponse::Topic answer;
     answer.name = known.name;
     answer.topic_id = to_uuid(known.id);
@@ -95,14 +95,14 @@ struct Builder {
       answer.topic_authorized_operations =
           access.authorized_operations(auth::ResourceType::topic, *answer.name);
     }
-    if (answer.name && topic_name_problem(*answer.name) != nullptr) {
+    if (answer.name && catalog::topic_name_problem(*answer.name) != nullptr) {
       answer.error_code = wire::ErrorCode::invalid_topic;
       return answer;
     }
     if (created == nullptr || !answer.name) return answer;
     const auto rest = std::span(created->admin_requests).subspan(orders_seen);
-    const auto admin_request = std::ranges::find(rest, *answer.name, [](const CatalogRequest& each) {
-      return std::string_view(std::get<CreateTopic>(each.asked).topic);
+    const auto admin_request = std::ranges::find(rest, *answer.name, [](const catalog::CatalogRequest& each) {
+      return std::string_view(std::get<catalog::CreateTopic>(each.asked).topic);
     });
     if (admin_request == rest.end()) return answer;
     orders_seen += static_cast<std::size_t>(admin_request - rest.begin()) + 1;
@@ -137,14 +137,15 @@ void handle_metadata(Broker& broker, Request& request) {
   auto call = std::make_unique<AdminCall>();
   for (const wire::MetadataRequest::Topic& topic : *asked->topics) {
     const wire::NullableString name = name_asked(topic);
-    if (!name || broker.context().cluster().find(*name) != nullptr || topic_name_problem(*name) != nullptr)
+    if (!name || broker.context().cluster().find(*name) != nullptr ||
+        catalog::topic_name_problem(*name) != nullptr)
       continue;
     // The nodes create the audit topic themselves, with special settings.
     if (*name == kAuditTopic && broker.context().has_audit_topic()) continue;
     // Skip silently here. look_up() reports the denial.
     if (!access.allows(auth::Operation::describe, auth::ResourceType::topic, *name)) continue;
-    CatalogRequest& admin_request =
-        call->admin_requests.emplace_back(CreateTopic{.topic = std::string(*name)});
+    catalog::CatalogRequest& admin_request =
+        call->admin_requests.emplace_back(catalog::CreateTopic{.topic = std::string(*name)});
     if (const auto rejection = access.check_creation(*name); rejection != wire::ErrorCode::none)
       admin_request.reject(rejection, {});
     call->automatic = true;
@@ -188,7 +189,7 @@ void handle_describe_nodes(Broker& broker, Request& request) {
   if (nodes.data() == nullptr)
     return broker.request_manager().protocol_error(request, "no memory for the nodes");
   for (std::size_t i = 0; i < known.size(); ++i) {
-    const replica::NodeRecord& record = known[i].record;
+    const NodeRecord& record = known[i].record;
     const auto address = address_for(request, record).value_or(ClientAddress{record.host, record.port});
     nodes[i] = {.node_id = to_wire(record.node),
                 .host = address.host,
@@ -257,7 +258,7 @@ std::int32_t cluster_operations(CoreContext& context, const Request& request) {
 
 // Returns the controller (the leader of Raft group 0), or -1 if it is unknown.
 std::int32_t controller_id(const ClusterView& cluster) {
-  return to_wire(cluster.leader(RaftGroupId(0)));
+  return to_wire(cluster.leader(catalog::kCatalogGroup));
 }
 
 }  // namespace

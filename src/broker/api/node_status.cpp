@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "../admin/admin_validation.h"
 #include "../admin/canaries.h"
 #include "../cluster/redirect.h"
 #include "../cluster/replica_watch.h"
@@ -16,6 +15,7 @@
 #include "../core/every_core.h"
 #include "../requests/respond.h"
 #include "esc/broker/process_inspector.h"
+#include "esc/catalog/placement.h"
 #include "esc/io/disk_report.h"
 #include "esc/obs/short_histogram.h"
 #include "handlers.h"
@@ -245,7 +245,7 @@ void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> 
   response.groups = groups;
   describe_topics(broker.context().cluster(), groups, response);
   response.cluster_groups =
-      static_cast<std::int32_t>(group_count(broker.context().cluster().catalog(), options).groups);
+      static_cast<std::int32_t>(catalog::group_count(broker.context().cluster().catalog(), options).groups);
   response.wall_ms = broker.context().env().clock.wall_ms();
   std::vector<wire::NodeStatusResponse::ListenerCertificate> certificates;
   for (const auto& [listener, end] : broker.context().env().net.certificate_ends()) {
@@ -258,7 +258,7 @@ void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> 
   response.listener_certificates = certificates;
   response.secrets = static_cast<std::int32_t>(options.node_users.size());
   // With ACLs enforced, no address counts as open, because ACLs also restrict unauthenticated clients.
-  if (options.authorization != AuthorizationMode::on)
+  if (options.authorization != catalog::AuthorizationMode::on)
     response.open_addresses = static_cast<std::int32_t>(options.open_addresses);
   std::array<StatusResponse::Disk, 2> disks;
   response.disks = std::span(disks).first(describe_disks(options, total.disk, disks));

@@ -17,7 +17,7 @@ void handle_raise_groups(Broker& broker, Request& request) {
     origin.request_manager().respond(*done.request, response);
   };
   auto call = std::make_unique<AdminCall>(request, answer);
-  call->admin_requests.emplace_back(RaiseRaftGroupCount{.groups = asked->groups});
+  call->admin_requests.emplace_back(catalog::RaiseRaftGroupCount{.groups = asked->groups});
   submit_client_call(broker, std::move(call));
 }
 

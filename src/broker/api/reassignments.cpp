@@ -52,15 +52,15 @@ struct AdminRequests {
     if (!asked.replicas) return reject(wire::ErrorCode::no_reassignment_in_progress, kNothingMoves);
     if (!names_every_node(context.cluster(), *asked.replicas))
       return reject(wire::ErrorCode::invalid_replica_assignment, kEveryNode);
-    ChooseLeader admin_request{.topic = std::string(topic), .partition = asked.partition_index};
+    catalog::ChooseLeader admin_request{.topic = std::string(topic), .partition = asked.partition_index};
     for (const std::int32_t node : *asked.replicas)
       admin_request.nodes.emplace_back(static_cast<std::uint32_t>(node));
     std::int32_t& place = by_group[partition->group.value()];
     if (place == kNoAdminRequest) {
       place = static_cast<std::int32_t>(call.admin_requests.size());
       call.admin_requests.emplace_back(std::move(admin_request));
-    } else if (std::get<ChooseLeader>(call.admin_requests[static_cast<std::size_t>(place)].asked).nodes !=
-               admin_request.nodes) {
+    } else if (std::get<catalog::ChooseLeader>(call.admin_requests[static_cast<std::size_t>(place)].asked)
+                   .nodes != admin_request.nodes) {
       return reject(wire::ErrorCode::invalid_replica_assignment, kOneLeader);
     }
     return place;
@@ -115,7 +115,7 @@ void respond_to_reassignments(Broker& broker, AdminCall& call) {
   auto& state = *static_cast<Reassignment*>(call.request->state);
   for (std::size_t i = 0; i < state.partitions.size(); ++i) {
     if (state.admin_requests[i] == kNoAdminRequest) continue;
-    const AdminOutcome& outcome =
+    const catalog::AdminOutcome& outcome =
         call.admin_requests[static_cast<std::size_t>(state.admin_requests[i])].outcome;
     state.partitions[i].error_code = outcome.code;
     if (!outcome.message.empty()) state.partitions[i].error_message = std::string_view(outcome.message);

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "esc/broker/core_context.h"
-#include "esc/broker/topic_settings.h"
+#include "esc/catalog/topic_settings.h"
 
 namespace esc::broker {
 
@@ -26,7 +26,7 @@ struct Setting {
     Source source;
   };
   std::string_view key;
-  ConfigType type = ConfigType::string;
+  catalog::ConfigType type = catalog::ConfigType::string;
   bool read_only = false;
   bool secret = false;
   std::string_view documentation;
@@ -47,8 +47,8 @@ struct Setting {
 // the topic defaults. Cluster-wide dynamic settings are always included. If `own` is true, the dynamic
 // settings that apply only to this node are included too.
 [[nodiscard]] std::vector<Setting> settings_of_topic(const CoreContext& context,
-                                                     const TopicSettings& settings,
-                                                     const TopicOverrides& overrides, bool own);
+                                                     const catalog::TopicSettings& settings,
+                                                     const catalog::TopicOverrides& overrides, bool own);
 // Returns this node's settings if `own` is true, and otherwise the cluster-wide ones. Topic defaults appear
 // under Kafka's broker setting names.
 [[nodiscard]] std::vector<Setting> settings_of_node(const CoreContext& context, bool own);

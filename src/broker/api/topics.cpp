@@ -39,15 +39,16 @@ bool names_nodes(const CoreContext& context, std::span<const std::int32_t> ids) 
   });
 }
 
-void reject(CatalogRequest& admin_request, wire::ErrorCode right);
-bool makes_canaries(const ClusterView& cluster, const Access& access, const CreateTopic& wanted);
-void authorize_deletion(const ClusterView& cluster, const Access& access, CatalogRequest& admin_request);
+void reject(catalog::CatalogRequest& admin_request, wire::ErrorCode right);
+bool makes_canaries(const ClusterView& cluster, const Access& access, const catalog::CreateTopic& wanted);
+void authorize_deletion(const ClusterView& cluster, const Access& access,
+                        catalog::CatalogRequest& admin_request);
 template <class Asked>
-void reject_duplicates(std::vector<CatalogRequest>& admin_requests);
+void reject_duplicates(std::vector<catalog::CatalogRequest>& admin_requests);
 void respond_to_create_partitions(Broker& broker, AdminCall& call);
 void respond_to_delete_topics(Broker& broker, AdminCall& call);
 void respond_to_create_topics(Broker& broker, AdminCall& call);
-wire::NullableString message_of(const AdminOutcome& outcome);
+wire::NullableString message_of(const catalog::AdminOutcome& outcome);
 
 }  // namespace
 
@@ -57,15 +58,15 @@ void handle_create_topics(Broker& broker, Request& request) {
   auto call = std::make_unique<AdminCall>(request, &respond_to_create_topics, asked->validate_only);
   const Access access(broker.context(), request);
   for (const auto& topic : asked->topics) {
-    CreateTopic wanted{.topic = std::string(topic.name),
-                       .partitions = topic.num_partitions,
-                       .replication_factor = topic.replication_factor};
+    catalog::CreateTopic wanted{.topic = std::string(topic.name),
+                                .partitions = topic.num_partitions,
+                                .replication_factor = topic.replication_factor};
     for (const auto& config : topic.configs) {
       if (config.value) wanted.settings.emplace_back(std::string(config.name), std::string(*config.value));
     }
     if (!topic.assignments.empty()) wanted.partitions = static_cast<std::int32_t>(topic.assignments.size());
     const bool for_canaries = makes_canaries(broker.context().cluster(), access, wanted);
-    CatalogRequest& admin_request = call->admin_requests.emplace_back(std::move(wanted));
+    catalog::CatalogRequest& admin_request = call->admin_requests.emplace_back(std::move(wanted));
     if (!topic.assignments.empty() && (topic.num_partitions != -1 || topic.replication_factor != -1))
       admin_request.reject(
           wire::ErrorCode::invalid_request,
@@ -79,7 +80,7 @@ void handle_create_topics(Broker& broker, Request& request) {
     }
     if (!for_canaries) reject(admin_request, access.check_creation(topic.name));
   }
-  reject_duplicates<CreateTopic>(call->admin_requests);
+  reject_duplicates<catalog::CreateTopic>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictCreation);
   submit_client_call(broker, std::move(call));
 }
@@ -89,16 +90,16 @@ void handle_delete_topics(Broker& broker, Request& request) {
   if (asked == nullptr) return;
   auto call = std::make_unique<AdminCall>(request, &respond_to_delete_topics);
   for (const auto& topic : asked->topics) {
-    DeleteTopic wanted{.topic = {}, .id = topic.topic_id.bytes};
+    catalog::DeleteTopic wanted{.topic = {}, .id = topic.topic_id.bytes};
     if (topic.name) wanted.topic = std::string(*topic.name);
     call->admin_requests.emplace_back(std::move(wanted));
   }
   for (const std::string_view name : asked->topic_names)
-    call->admin_requests.emplace_back(DeleteTopic{.topic = std::string(name)});
+    call->admin_requests.emplace_back(catalog::DeleteTopic{.topic = std::string(name)});
   const Access access(broker.context(), request);
-  for (CatalogRequest& admin_request : call->admin_requests)
+  for (catalog::CatalogRequest& admin_request : call->admin_requests)
     authorize_deletion(broker.context().cluster(), access, admin_request);
-  reject_duplicates<DeleteTopic>(call->admin_requests);
+  reject_duplicates<catalog::DeleteTopic>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictDeletion);
   submit_client_call(broker, std::move(call));
 }
@@ -109,8 +110,8 @@ void handle_create_partitions(Broker& broker, Request& request) {
   auto call = std::make_unique<AdminCall>(request, &respond_to_create_partitions, asked->validate_only);
   const Access access(broker.context(), request);
   for (const auto& topic : asked->topics) {
-    CatalogRequest& admin_request = call->admin_requests.emplace_back(
-        AddPartitions{.topic = std::string(topic.name), .total = topic.count});
+    catalog::CatalogRequest& admin_request = call->admin_requests.emplace_back(
+        catalog::AddPartitions{.topic = std::string(topic.name), .total = topic.count});
     for (const auto& assignment : topic.assignments.value_or(wire::Array<AskedAssignment>())) {
       if (names_nodes(broker.context(), assignment.broker_ids)) continue;
       admin_request.reject(wire::ErrorCode::invalid_replica_assignment,
@@ -118,7 +119,7 @@ void handle_create_partitions(Broker& broker, Request& request) {
     }
     reject(admin_request, access.check_topic(auth::Operation::alter, topic.name));
   }
-  reject_duplicates<AddPartitions>(call->admin_requests);
+  reject_duplicates<catalog::AddPartitions>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictGrowth);
   submit_client_call(broker, std::move(call));
 }
@@ -126,13 +127,13 @@ void handle_create_partitions(Broker& broker, Request& request) {
 namespace {
 
 // Rejects the admin request unless the authorization result `right` is NONE.
-void reject(CatalogRequest& admin_request, wire::ErrorCode right) {
+void reject(catalog::CatalogRequest& admin_request, wire::ErrorCode right) {
   if (right != wire::ErrorCode::none) admin_request.reject(right, std::string(kNotAuthorized));
 }
 
 // Returns true if the client may write canaries and requests the canary topic as esctl creates it, with no
 // extra partitions or custom settings.
-bool makes_canaries(const ClusterView& cluster, const Access& access, const CreateTopic& wanted) {
+bool makes_canaries(const ClusterView& cluster, const Access& access, const catalog::CreateTopic& wanted) {
   const auto is_usual = [](const auto& setting) {
     return std::ranges::any_of(wire::kCanarySettings, [&](const auto& usual) {
       return setting.first == usual.first && setting.second == usual.second;
@@ -145,11 +146,12 @@ bool makes_canaries(const ClusterView& cluster, const Access& access, const Crea
 
 // As in Kafka, only a client that may describe the topic learns whether a name exists, or which name an id
 // has.
-void authorize_deletion(const ClusterView& cluster, const Access& access, CatalogRequest& admin_request) {
+void authorize_deletion(const ClusterView& cluster, const Access& access,
+                        catalog::CatalogRequest& admin_request) {
   if (access.unlimited()) return;
-  const auto& wanted = std::get<DeleteTopic>(admin_request.asked);
+  const auto& wanted = std::get<catalog::DeleteTopic>(admin_request.asked);
   const bool by_id = wanted.topic.empty();
-  const replica::Topic* const topic =
+  const catalog::Topic* const topic =
       by_id ? cluster.catalog().find(wanted.id) : cluster.catalog().find(wanted.topic);
   // ACLs apply to names, so this node cannot authorize an id that it does not know.
   if (by_id && topic == nullptr)
@@ -171,11 +173,11 @@ void authorize_deletion(const ClusterView& cluster, const Access& access, Catalo
 
 // As in Kafka, a topic that a request lists twice gets a single result with an error.
 template <class Asked>
-void reject_duplicates(std::vector<CatalogRequest>& admin_requests) {
-  std::vector<CatalogRequest> once;
+void reject_duplicates(std::vector<catalog::CatalogRequest>& admin_requests) {
+  std::vector<catalog::CatalogRequest> once;
   once.reserve(admin_requests.size());
   std::map<std::string, std::size_t> places;
-  for (CatalogRequest& admin_request : admin_requests) {
+  for (catalog::CatalogRequest& admin_request : admin_requests) {
     const std::string& topic = std::get<Asked>(admin_request.asked).topic;
     const auto [place, is_new] = places.try_emplace(topic, once.size());
     if (is_new || topic.empty()) {
@@ -193,7 +195,7 @@ void respond_to_create_partitions(Broker& broker, AdminCall& call) {
   if (results.data() == nullptr) return;
   for (std::size_t i = 0; i < results.size(); ++i) {
     const auto& [asked, outcome, settled] = call.admin_requests[i];
-    results[i].name = std::get<AddPartitions>(asked).topic;
+    results[i].name = std::get<catalog::AddPartitions>(asked).topic;
     results[i].error_code = outcome.code;
     results[i].error_message = message_of(outcome);
   }
@@ -207,10 +209,10 @@ void respond_to_delete_topics(Broker& broker, AdminCall& call) {
   if (results.data() == nullptr) return;
   for (std::size_t i = 0; i < results.size(); ++i) {
     const auto& [asked, outcome, settled] = call.admin_requests[i];
-    const auto& admin_request = std::get<DeleteTopic>(asked);
+    const auto& admin_request = std::get<catalog::DeleteTopic>(asked);
     const std::string& topic = admin_request.topic.empty() ? outcome.topic : admin_request.topic;
     if (!topic.empty()) results[i].name = topic;
-    results[i].topic_id = to_uuid(outcome.id == replica::TopicId{} ? admin_request.id : outcome.id);
+    results[i].topic_id = to_uuid(outcome.id == TopicId{} ? admin_request.id : outcome.id);
     results[i].error_code = outcome.code;
     results[i].error_message = message_of(outcome);
   }
@@ -229,13 +231,13 @@ struct CreatedSettings {
   CreatedConfigs answers;
 };
 
-const CreatedConfigs& show_created(const Broker& broker, const TopicOverrides& settings,
-                                   std::map<TopicOverrides, CreatedSettings>& shown) {
+const CreatedConfigs& show_created(const Broker& broker, const catalog::TopicOverrides& settings,
+                                   std::map<catalog::TopicOverrides, CreatedSettings>& shown) {
   const auto [at, is_new] = shown.try_emplace(settings);
   CreatedSettings& created = at->second;
   if (!is_new) return created.answers;
-  TopicOverrides overrides = settings;
-  adopt_new_defaults(overrides);
+  catalog::TopicOverrides overrides = settings;
+  catalog::adopt_new_defaults(overrides);
   created.settings = settings_of_topic(
       broker.context(), resolve(broker.context().cluster().defaults(), overrides), overrides, true);
   for (const Setting& setting : created.settings) {
@@ -252,11 +254,11 @@ void respond_to_create_topics(Broker& broker, AdminCall& call) {
   const auto results = answers<wire::CreateTopicsResponse::Topic>(broker, call);
   if (results.data() == nullptr) return;
   const bool with_settings = call.request->header.version >= 5 && results.size() <= kShownTopicsMax;
-  std::map<TopicOverrides, CreatedSettings> shown;
+  std::map<catalog::TopicOverrides, CreatedSettings> shown;
   const Access access(broker.context(), *call.request);
   for (std::size_t i = 0; i < results.size(); ++i) {
     const auto& [asked, outcome, settled] = call.admin_requests[i];
-    const auto& admin_request = std::get<CreateTopic>(asked);
+    const auto& admin_request = std::get<catalog::CreateTopic>(asked);
     results[i].name = admin_request.topic;
     results[i].error_code = outcome.code;
     results[i].error_message = message_of(outcome);
@@ -277,7 +279,7 @@ void respond_to_create_topics(Broker& broker, AdminCall& call) {
   broker.request_manager().respond(*call.request, response);
 }
 
-wire::NullableString message_of(const AdminOutcome& outcome) {
+wire::NullableString message_of(const catalog::AdminOutcome& outcome) {
   if (outcome.message.empty()) return std::nullopt;
   return std::string_view(outcome.message);
 }

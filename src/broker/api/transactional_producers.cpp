@@ -122,7 +122,7 @@ void handle_add_partitions_to_txn(Broker& broker, Request& request) {
                           ? rejection
                           : access.check_topic(auth::Operation::write, topic.name);
     for (const std::int32_t index : topic.partitions) {
-      const replica::PartitionAssignment* const found = ClusterView::partition(view, index);
+      const catalog::PartitionAssignment* const found = ClusterView::partition(view, index);
       const bool unknown = code == wire::ErrorCode::none && found == nullptr;
       answers[at++] = {index, unknown ? wire::ErrorCode::unknown_topic_or_partition : code};
       if (code != wire::ErrorCode::none || unknown) continue;

@@ -102,7 +102,7 @@ class NamedPartitions {
  private:
   void resolve_topic_names() {
     for (const auto& [name, topic] : cluster_.catalog().topics())
-      for (std::int32_t index = 0; const replica::PartitionAssignment& partition : topic.partitions)
+      for (std::int32_t index = 0; const catalog::PartitionAssignment& partition : topic.partitions)
         names_[partition.id] = {topic.name, index++};
   }
 

@@ -6,10 +6,10 @@
 #include <memory>
 
 #include "../admin/admin_audit.h"
-#include "../admin/user_change.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
 #include "client_call.h"
+#include "esc/catalog/user_change.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/alter_user_scram_credentials.h"
 #include "esc/wire/api/describe_user_scram_credentials.h"
@@ -28,7 +28,8 @@ constexpr std::int64_t kFormerMsMax = 30LL * 24 * 3600 * 1000;
 // --- changes ----------------------------------------------------------------------------------------------
 
 // Returns the reason why the client cannot change users, or the code NONE if it can.
-AdminOutcome obstacle_to_users(const CoreContext& context, const Request& request, bool has_passwords) {
+catalog::AdminOutcome obstacle_to_users(const CoreContext& context, const Request& request,
+                                        bool has_passwords) {
   if (!request.client().administrator) {
     return {.code = ErrorCode::cluster_authorization_failed,
             .message =
@@ -51,7 +52,7 @@ AdminOutcome obstacle_to_users(const CoreContext& context, const Request& reques
   return {};
 }
 
-bool is_rejected(const CatalogRequest& admin_request) {
+bool is_rejected(const catalog::CatalogRequest& admin_request) {
   return admin_request.outcome.code != ErrorCode::none;
 }
 
@@ -64,7 +65,7 @@ void submit_users(Broker& broker, std::unique_ptr<AdminCall> call) {
 }
 
 // Rejects the admin request and returns nullopt if the mechanism is unknown.
-std::optional<auth::Hash> hash_of(CatalogRequest& admin_request, std::int8_t mechanism) {
+std::optional<auth::Hash> hash_of(catalog::CatalogRequest& admin_request, std::int8_t mechanism) {
   for (const auth::Hash hash : {auth::Hash::sha_256, auth::Hash::sha_512})
     if (std::to_underlying(hash) == mechanism) return hash;
   admin_request.reject(ErrorCode::unsupported_sasl_mechanism,
@@ -90,13 +91,13 @@ std::string credential_problem(auth::Hash hash, const auto& upsertion) {
 }
 
 // Adds a credential from either API to the admin request, unless that request is already rejected.
-void set_credential(CatalogRequest& admin_request, const auto& upsertion) {
+void set_credential(catalog::CatalogRequest& admin_request, const auto& upsertion) {
   if (is_rejected(admin_request)) return;
   const std::optional<auth::Hash> hash = hash_of(admin_request, upsertion.mechanism);
   if (!hash) return;
   if (std::string problem = credential_problem(*hash, upsertion); !problem.empty())
     return admin_request.reject(ErrorCode::unacceptable_credential, std::move(problem));
-  std::vector<auth::Credential>& credentials = std::get<ChangeUser>(admin_request.asked).credentials;
+  std::vector<auth::Credential>& credentials = std::get<catalog::ChangeUser>(admin_request.asked).credentials;
   if (std::ranges::find(credentials, *hash, &auth::Credential::hash) != credentials.end())
     return admin_request.reject(ErrorCode::duplicate_resource,
                                 "the request has two passwords for one mechanism");
@@ -104,25 +105,25 @@ void set_credential(CatalogRequest& admin_request, const auto& upsertion) {
                                             as_text(upsertion.salt), upsertion.iterations));
 }
 
-void remove_credential(CatalogRequest& admin_request, std::int8_t mechanism) {
+void remove_credential(catalog::CatalogRequest& admin_request, std::int8_t mechanism) {
   if (is_rejected(admin_request)) return;
   if (const auto hash = hash_of(admin_request, mechanism))
-    std::get<ChangeUser>(admin_request.asked).removed.push_back(*hash);
+    std::get<catalog::ChangeUser>(admin_request.asked).removed.push_back(*hash);
 }
 
-void set_groups(const CoreContext& context, CatalogRequest& admin_request,
+void set_groups(const CoreContext& context, catalog::CatalogRequest& admin_request,
                 const wire::AlterUserRequest& asked) {
   if (is_rejected(admin_request) || (asked.groups_removed.empty() && asked.groups_added.empty())) return;
-  if (context.cluster().level() < kLevelOfUserGroups) {
+  if (context.cluster().level() < catalog::kLevelOfUserGroups) {
     return admin_request.reject(
         ErrorCode::unsupported_version,
         "user groups need feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize");
   }
-  auto& change = std::get<ChangeUser>(admin_request.asked);
+  auto& change = std::get<catalog::ChangeUser>(admin_request.asked);
   for (const auto& [names, kept] : {std::pair(asked.groups_removed, &change.groups_removed),
                                     std::pair(asked.groups_added, &change.groups_added)}) {
     if (names.size() > auth::kGroupsOfUserMax)
-      return admin_request.reject(ErrorCode::policy_violation, std::string(kTooManyGroups));
+      return admin_request.reject(ErrorCode::policy_violation, std::string(catalog::kTooManyGroups));
     for (const std::string_view name : names) {
       if (const Status status = auth::check_group_name(name); !status)
         return admin_request.reject(ErrorCode::invalid_request, status.error().message);
@@ -142,7 +143,7 @@ void respond_to_alter_credentials(Broker& broker, AdminCall& call) {
   std::vector<wire::AlterUserScramCredentialsResponse::Result> results(call.admin_requests.size());
   for (std::size_t i = 0; i < results.size(); ++i) {
     const auto& [asked, outcome, settled] = call.admin_requests[i];
-    results[i].user = std::get<ChangeUser>(asked).name;
+    results[i].user = std::get<catalog::ChangeUser>(asked).name;
     results[i].error_code = outcome.code;
     if (!outcome.message.empty()) results[i].error_message = std::string_view(outcome.message);
   }
@@ -155,7 +156,7 @@ void respond_to_alter_credentials(Broker& broker, AdminCall& call) {
 
 // `kept` owns the storage of the returned array.
 template <class Info>
-wire::Array<Info> credentials_of(const replica::User& user, std::vector<std::vector<Info>>& kept) {
+wire::Array<Info> credentials_of(const catalog::User& user, std::vector<std::vector<Info>>& kept) {
   std::vector<Info>& infos = kept.emplace_back();
   for (const auth::Credential& credential : user.credentials) {
     infos.push_back({.mechanism = std::to_underlying(credential.hash), .iterations = credential.iterations});
@@ -166,10 +167,10 @@ wire::Array<Info> credentials_of(const replica::User& user, std::vector<std::vec
 
 // The HTTP server ends the user's sessions and forgets verified passwords when this value changes. All nodes
 // must compute the same one.
-std::string session_mark(Broker& broker, const replica::User& user) {
+std::string session_mark(Broker& broker, const catalog::User& user) {
   CoreContext& context = broker.context();
   std::string mark = broker.authenticator().mark_of(user);
-  if (context.cluster().level() < kLevelOfLogouts) return mark;
+  if (context.cluster().level() < catalog::kLevelOfLogouts) return mark;
   if (const auto generation = context.cluster().catalog().logouts_of(user.name).generation; generation != 0)
     mark += "generation " + std::to_string(generation);
   for (const auth::FormerCredential& former : user.former)
@@ -184,23 +185,24 @@ void handle_alter_user(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<Asked>(request);
   if (asked == nullptr) return;
   auto call = std::make_unique<AdminCall>(request, &respond_to_alter_user);
-  CatalogRequest& admin_request =
-      call->admin_requests.emplace_back(RemoveUser{.name = std::string(asked->name)});
+  catalog::CatalogRequest& admin_request =
+      call->admin_requests.emplace_back(catalog::RemoveUser{.name = std::string(asked->name)});
   const int action = asked->action & ~Asked::kWithGroups;
   const bool has_passwords = action == Asked::kCreate || !asked->upsertions.empty();
   admin_request.outcome = obstacle_to_users(broker.context(), request, has_passwords);
   if (asked->action == Asked::kLogOut) {
-    admin_request.asked = EndSession{.user = std::string(asked->name), .session = asked->session};
-    if (!is_rejected(admin_request) && broker.context().cluster().level() < kLevelOfLogouts)
+    admin_request.asked = catalog::EndSession{.user = std::string(asked->name), .session = asked->session};
+    if (!is_rejected(admin_request) && broker.context().cluster().level() < catalog::kLevelOfLogouts)
       admin_request.reject(ErrorCode::unsupported_version,
                            "ending a session on all nodes needs feature level 4");
   } else if (asked->action != Asked::kDelete) {
     const bool creates = action == Asked::kCreate;
     admin_request.asked =
-        ChangeUser{.name = std::string(asked->name),
-                   .existing = creates ? ChangeUser::Existing::rejected : ChangeUser::Existing::required,
-                   .administrator = static_cast<FlagChange>(asked->administrator),
-                   .locked = static_cast<FlagChange>(asked->locked)};
+        catalog::ChangeUser{.name = std::string(asked->name),
+                            .existing = creates ? catalog::ChangeUser::Existing::rejected
+                                                : catalog::ChangeUser::Existing::required,
+                            .administrator = static_cast<catalog::FlagChange>(asked->administrator),
+                            .locked = static_cast<catalog::FlagChange>(asked->locked)};
     const auto is_flag_change = [](std::int8_t value) { return value >= -1 && value <= 1; };
     const bool known = creates || action == Asked::kChange;
     if (!is_rejected(admin_request) &&
@@ -210,7 +212,7 @@ void handle_alter_user(Broker& broker, Request& request) {
     if (!is_rejected(admin_request) && (asked->former_ms < 0 || asked->former_ms > kFormerMsMax))
       admin_request.reject(ErrorCode::invalid_request, "an old password can stay valid for at most 30 days");
     if (!is_rejected(admin_request) && asked->former_ms > 0)
-      std::get<ChangeUser>(admin_request.asked).former_until =
+      std::get<catalog::ChangeUser>(admin_request.asked).former_until =
           broker.context().router().time() + asked->former_ms;
     for (const auto& upsertion : asked->upsertions) set_credential(admin_request, upsertion);
     for (const std::int8_t mechanism : asked->deletions) remove_credential(admin_request, mechanism);
@@ -223,13 +225,14 @@ void handle_alter_user_scram_credentials(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::AlterUserScramCredentialsRequest>(request);
   if (asked == nullptr) return;
   auto call = std::make_unique<AdminCall>(request, &respond_to_alter_credentials);
-  const AdminOutcome rejection = obstacle_to_users(broker.context(), request, !asked->upsertions.empty());
+  const catalog::AdminOutcome rejection =
+      obstacle_to_users(broker.context(), request, !asked->upsertions.empty());
   std::map<std::string_view, std::size_t> places;
   const auto admin_request_for = [&](std::string_view user,
-                                     ChangeUser::Existing existing) -> CatalogRequest& {
+                                     catalog::ChangeUser::Existing existing) -> catalog::CatalogRequest& {
     const auto [place, is_new] = places.try_emplace(user, call->admin_requests.size());
     if (is_new) {
-      call->admin_requests.emplace_back(ChangeUser{.name = std::string(user), .existing = existing},
+      call->admin_requests.emplace_back(catalog::ChangeUser{.name = std::string(user), .existing = existing},
                                         rejection);
     } else if (rejection.code == ErrorCode::none) {
       call->admin_requests[place->second].reject(ErrorCode::duplicate_resource,
@@ -238,9 +241,10 @@ void handle_alter_user_scram_credentials(Broker& broker, Request& request) {
     return call->admin_requests[place->second];
   };
   for (const auto& deletion : asked->deletions)
-    remove_credential(admin_request_for(deletion.name, ChangeUser::Existing::required), deletion.mechanism);
+    remove_credential(admin_request_for(deletion.name, catalog::ChangeUser::Existing::required),
+                      deletion.mechanism);
   for (const auto& upsertion : asked->upsertions)
-    set_credential(admin_request_for(upsertion.name, ChangeUser::Existing::optional), upsertion);
+    set_credential(admin_request_for(upsertion.name, catalog::ChangeUser::Existing::optional), upsertion);
   submit_users(broker, std::move(call));
 }
 
@@ -248,27 +252,28 @@ void handle_describe_users(Broker& broker, Request& request) {
   using Response = wire::DescribeUsersResponse;
   const auto* asked = broker.request_manager().decode<wire::DescribeUsersRequest>(request);
   if (asked == nullptr) return;
-  const replica::Catalog& catalog = broker.context().cluster().catalog();
+  const catalog::Catalog& catalog = broker.context().cluster().catalog();
   std::vector<std::vector<Response::Credential>> kept;
   std::deque<std::string> marks;
   std::vector<std::vector<wire::String>> groups;
   std::vector<Response::User> users;
-  const auto notify = [&](const replica::User& user) {
+  const auto notify = [&](const catalog::User& user) {
     users.push_back({.name = user.name,
-                     .administrator = is_administrator(broker.context().options(), user),
+                     .administrator = catalog::is_administrator(broker.context().options(), user),
                      .locked = user.locked,
                      .credentials = credentials_of(user, kept),
                      .groups = groups.emplace_back(user.groups.begin(), user.groups.end())});
   };
   if (asked->users) {
     for (const std::string_view name : *asked->users) {
-      if (const replica::User* const user = catalog.find_user(name)) {
+      if (const catalog::User* const user = catalog.find_user(name)) {
         notify(*user);
         users.back().mark = as_bytes(marks.emplace_back(session_mark(broker, *user)));
         if (request.client().administrator) users.back().ended_sessions = catalog.logouts_of(name).sessions;
       } else {
         users.push_back({.error_code = ErrorCode::resource_not_found, .name = name});
-        if (!request.client().administrator || broker.context().cluster().level() < kLevelOfLogouts) continue;
+        if (!request.client().administrator || broker.context().cluster().level() < catalog::kLevelOfLogouts)
+          continue;
         // A user authenticated by token can have this name and have console sessions.
         users.back().mark = as_bytes(marks.emplace_back(session_mark(broker, {.name = std::string(name)})));
         users.back().ended_sessions = catalog.logouts_of(name).sessions;
@@ -287,10 +292,10 @@ void handle_describe_user_scram_credentials(Broker& broker, Request& request) {
   using Response = wire::DescribeUserScramCredentialsResponse;
   const auto* asked = broker.request_manager().decode<wire::DescribeUserScramCredentialsRequest>(request);
   if (asked == nullptr) return;
-  const replica::Catalog& catalog = broker.context().cluster().catalog();
+  const catalog::Catalog& catalog = broker.context().cluster().catalog();
   std::vector<std::vector<Response::CredentialInfo>> kept;
   std::vector<Response::Result> results;
-  const auto notify = [&](const replica::User& user) {
+  const auto notify = [&](const catalog::User& user) {
     results.push_back({.user = user.name, .credential_infos = credentials_of(user, kept)});
   };
   const auto reject = [&](std::string_view name, ErrorCode code, std::string_view message) {
@@ -300,7 +305,7 @@ void handle_describe_user_scram_credentials(Broker& broker, Request& request) {
     std::map<std::string_view, int> times;
     for (const auto& user : *asked->users) ++times[user.name];
     for (const auto& [name, count] : times) {
-      const replica::User* const user = catalog.find_user(name);
+      const catalog::User* const user = catalog.find_user(name);
       if (count > 1)
         reject(name, ErrorCode::duplicate_resource, "the request names this user more than once");
       else if (user == nullptr || user->credentials.empty())

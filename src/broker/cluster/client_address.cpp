@@ -10,7 +10,7 @@ bool uses_first_listener(const Request& request) {
   return request.connection == nullptr || request.connection->additional_listener() == nullptr;
 }
 
-std::optional<ClientAddress> address_for(const Request& request, const replica::NodeRecord& node) {
+std::optional<ClientAddress> address_for(const Request& request, const NodeRecord& node) {
   if (uses_first_listener(request)) return ClientAddress{.host = node.host, .port = node.port};
   const AdditionalListener& own = *request.connection->additional_listener();
   const auto found = std::ranges::find(own.addresses, node.node, &AdditionalListener::Address::node);

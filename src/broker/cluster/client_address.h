@@ -5,8 +5,8 @@
 #include <optional>
 #include <string_view>
 
+#include "esc/base/node_record.h"
 #include "esc/broker/request.h"
-#include "esc/replica/node_record.h"
 
 namespace esc::broker {
 
@@ -21,7 +21,6 @@ struct ClientAddress {
 [[nodiscard]] bool uses_first_listener(const Request& request);
 
 // Returns the node's advertised address for the request's listener, or nullopt if it has none.
-[[nodiscard]] std::optional<ClientAddress> address_for(const Request& request,
-                                                       const replica::NodeRecord& node);
+[[nodiscard]] std::optional<ClientAddress> address_for(const Request& request, const NodeRecord& node);
 
 }  // namespace esc::broker

@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "../admin/admin_validation.h"
 #include "../groups/coordinators.h"
 #include "../requests/clients.h"
 #include "../transactions/transactions.h"
+#include "esc/catalog/validation.h"
 #include "esc/io/disk_report.h"
 
 namespace esc::broker {
@@ -47,7 +47,7 @@ void LimitSurvey::do_work(Nanos now) {
     if (!group->leading()) continue;
     measure_transactions(group->participant());
     if (id >= RaftGroupId(context_.options().first_groups())) continue;
-    if (id == RaftGroupId(0)) measure_catalog();
+    if (id == catalog::kCatalogGroup) measure_catalog();
     measure_consumer_groups(id);
     measure_transactional_ids(id);
   }
@@ -58,19 +58,19 @@ void LimitSurvey::do_work(Nanos now) {
 }
 
 void LimitSurvey::measure_catalog() {
-  const replica::Catalog& catalog = context_.cluster().catalog();
+  const catalog::Catalog& catalog = context_.cluster().catalog();
   context_.limits().measure(Limit::topics, catalog.topics().size(), context_.options().topics_max);
   context_.limits().measure(Limit::partitions, catalog.partition_count(), context_.options().partitions_max,
                             [&] {
                               return largest_entry("topic", catalog.topics(),
                                                    [](const auto& topic) { return topic.partitions.size(); });
                             });
-  context_.limits().measure(Limit::users, catalog.users().size(), kUsersMax);
-  context_.limits().measure(Limit::acls, catalog.acl_count(), kAclsMax, [&] {
+  context_.limits().measure(Limit::users, catalog.users().size(), catalog::kUsersMax);
+  context_.limits().measure(Limit::acls, catalog.acl_count(), catalog::kAclsMax, [&] {
     return largest_entry("principal", catalog.all_acls(), [](const auto& rules) { return rules.size(); });
   });
-  context_.limits().measure(Limit::quotas, catalog.quotas().size(), kQuotasMax);
-  context_.limits().measure(Limit::settings, catalog.settings().size(), kSettingsOwnersMax);
+  context_.limits().measure(Limit::quotas, catalog.quotas().size(), catalog::kQuotasMax);
+  context_.limits().measure(Limit::settings, catalog.settings().size(), catalog::kSettingsOwnersMax);
 }
 
 void LimitSurvey::measure_consumer_groups(RaftGroupId id) {

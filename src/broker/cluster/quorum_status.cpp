@@ -68,7 +68,7 @@ QuorumView quorum_of(CoreContext& context, const raft::Core& core) {
 }  // namespace
 
 void request_quorum(peer::Rpc& rpc, std::function<void(const QuorumView&)> done) {
-  rpc.call({.group = RaftGroupId(0)}, kDescribeQuorum, {},
+  rpc.call({.group = catalog::kCatalogGroup}, kDescribeQuorum, {},
            [next = std::move(done)](std::optional<peer::RpcResponse> response) {
              next(response ? decode(*response) : QuorumView{});
            });

@@ -25,7 +25,7 @@ struct Replicas {
 // Fills in one partition of a Metadata response, or of a response with the same fields.
 template <class Partition>
 void describe_partition(const ClusterView& cluster, std::span<const Replicas> replicas,
-                        const replica::Topic& topic, std::size_t index, Partition& answer) {
+                        const catalog::Topic& topic, std::size_t index, Partition& answer) {
   const RaftGroupId group = topic.partitions[index].group;
   const Replicas& copies = replicas[group.value()];
   answer.partition_index = static_cast<std::int32_t>(index);

@@ -34,7 +34,7 @@ class Access {
   Access(CoreContext& context, const Request& request);
 
   // Returns true if ACLs do not apply to this client.
-  [[nodiscard]] bool unlimited() const { return mode_ == AuthorizationMode::off; }
+  [[nodiscard]] bool unlimited() const { return mode_ == catalog::AuthorizationMode::off; }
 
   // Returns `none` if the operation is allowed. Otherwise reports the denial and returns
   // TOPIC_AUTHORIZATION_FAILED (29), GROUP_AUTHORIZATION_FAILED (30), CLUSTER_AUTHORIZATION_FAILED (31) or
@@ -97,7 +97,7 @@ class Access {
   CoreContext& context_;
   const Request& request_;
   const ClientIdentity& client_;
-  AuthorizationMode mode_;
+  catalog::AuthorizationMode mode_;
 };
 
 }  // namespace esc::broker

@@ -4,10 +4,10 @@
 #include <array>
 #include <optional>
 
-#include "../settings/quota_keys.h"
 #include "esc/auth/acl.h"
 #include "esc/base/feature_level.h"
 #include "esc/broker/request.h"
+#include "esc/catalog/quota_keys.h"
 #include "esc/wire/api.h"
 
 namespace esc::broker {
@@ -29,7 +29,7 @@ struct ApiRules {
   bool before_authentication = false;  // unauthenticated clients may use the API
   bool needs_current_catalog = true;   // requests wait while the catalog is out of date (catalog_waiters.h)
   bool is_lookup = false;              // the API is read-only, and every node gives the same response
-  std::optional<QuotaKind> quota{};    // the quota that throttles the API in addition to request time
+  std::optional<catalog::QuotaKind> quota{};  // the quota that throttles the API in addition to request time
 };
 
 extern const std::array<ApiRules, wire::kApis.size()> kApiRules;

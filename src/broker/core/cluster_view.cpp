@@ -1,6 +1,7 @@
 #include "esc/broker/cluster_view.h"
 
-#include "../settings/node_settings.h"
+#include "esc/catalog/node_settings.h"
+#include "esc/catalog/placement.h"
 #include "esc/wire/api/node_status.h"
 
 namespace esc::broker {
@@ -12,7 +13,7 @@ constexpr std::int64_t kCanaryBytesMax = 1024;
 constexpr std::int64_t kCanarySegmentBytes = std::int64_t{kMiB};
 constexpr std::int64_t kCanaryRetentionBytes = 16 * kCanarySegmentBytes;
 
-void keep_small(TopicSettings& settings) {
+void keep_small(catalog::TopicSettings& settings) {
   settings.max_message_bytes = std::min(settings.max_message_bytes, kCanaryBytesMax);
   settings.segment_bytes = std::min(settings.segment_bytes, kCanarySegmentBytes);
   if (settings.retention_bytes < 0 || settings.retention_bytes > kCanaryRetentionBytes)
@@ -40,7 +41,7 @@ const TopicCount& ClusterView::count_topics() {
   for (const auto& [name, topic] : catalog_.topics()) {
     if (name == wire::kCanaryTopic) continue;
     ++topic_count_.topics;
-    for (const replica::PartitionAssignment& partition : topic.partitions) {
+    for (const catalog::PartitionAssignment& partition : topic.partitions) {
       if (partition.group.value() < groups_.size()) ++topic_count_.partitions[partition.group.value()];
     }
   }
@@ -48,7 +49,7 @@ const TopicCount& ClusterView::count_topics() {
 }
 
 // A map's nodes do not move, so pointers into the catalog stay valid.
-void ClusterView::view_topic(const replica::Topic& topic) {
+void ClusterView::view_topic(const catalog::Topic& topic) {
   TopicView view{&topic, resolve(defaults_, topic.overrides), flight::hash_topic(topic.name)};
   if (topic.name == wire::kCanaryTopic) keep_small(view.settings);
   const auto stored = views_.insert_or_assign(topic.name, std::move(view)).first;
@@ -56,9 +57,9 @@ void ClusterView::view_topic(const replica::Topic& topic) {
 }
 
 bool ClusterView::takes_access_settings() {
-  replica::Settings now;
-  for (const auto& setting : catalog_.settings_of(settings_of_all_nodes()))
-    if (is_about_access(setting.first)) now.push_back(setting);
+  catalog::Settings now;
+  for (const auto& setting : catalog_.settings_of(catalog::settings_of_all_nodes()))
+    if (catalog::is_about_access(setting.first)) now.push_back(setting);
   if (now == access_settings_) return false;
   access_settings_ = std::move(now);
   return true;
@@ -66,28 +67,14 @@ bool ClusterView::takes_access_settings() {
 
 void ClusterView::raise_group_count(std::uint32_t groups) {
   groups_.resize(groups);
-  order_leaders();
+  place_replicas();
 }
 
-void ClusterView::order_leaders() {
-  std::vector<NodeId> all;
-  for (const bool leaving : {false, true}) {
-    for (const NodeView& node : nodes_)
-      if (node.record.leaving == leaving) all.push_back(node.record.node);
-  }
-  const auto staying = static_cast<std::size_t>(
-      std::ranges::count_if(nodes_, [](const NodeView& node) { return !node.record.leaving; }));
-  for (std::uint32_t id = 0; id < groups_.size(); ++id) {
-    std::vector<NodeId> order = all;
-    if (const replica::LeaderPreference* chosen = find_leader_preference(RaftGroupId(id))) {
-      const auto place = [chosen](NodeId node) { return std::ranges::find(chosen->nodes, node); };
-      std::ranges::stable_sort(order, {}, place);
-    } else if (staying > 0) {
-      const auto turn = static_cast<std::ptrdiff_t>(id % staying);
-      std::rotate(order.begin(), order.begin() + turn, order.begin() + static_cast<std::ptrdiff_t>(staying));
-    }
-    groups_.set_replicas(RaftGroupId(id), std::move(order));
-  }
+void ClusterView::place_replicas() {
+  std::vector<NodeRecord> nodes;
+  for (const NodeView& node : nodes_) nodes.push_back(node.record);
+  for (RaftGroupId id(0); id.value() < groups_.size(); ++id)
+    groups_.set_replicas(id, catalog::replicas_of(catalog_, nodes, id));
 }
 
 }  // namespace esc::broker

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "../settings/node_settings.h"
+#include "settings.h"
 
 namespace esc::broker {
 namespace {
 
-std::vector<replica::NodeRecord> known_nodes(const BrokerOptions& options) {
+std::vector<NodeRecord> known_nodes(const BrokerOptions& options) {
   if (!options.nodes.empty()) return options.nodes;
   return {{.node = options.node, .host = options.advertised_host, .port = options.advertised_port}};
 }
@@ -40,10 +40,10 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
 void CoreContext::add_group(replica::RaftGroup& group) {
   router_.add_replica(group.id(), group);
   local_groups_.push_back(&group);
-  if (group.id() != RaftGroupId(0)) group.set_catalog_current(cluster_.current());
+  if (group.id() != catalog::kCatalogGroup) group.set_catalog_current(cluster_.current());
 }
 
-void CoreContext::raise_group_count(replica::RaftGroupCount count) {
+void CoreContext::raise_group_count(catalog::RaftGroupCount count) {
   ESC_ASSERT(count.groups <= file_options_.groups_capacity() &&
              count.groups - count.later == options_.first_groups());
   options_.groups = count.groups;
@@ -54,21 +54,21 @@ void CoreContext::raise_group_count(replica::RaftGroupCount count) {
 void CoreContext::set_catalog_current(bool current) {
   cluster_.set_current(current);
   for (replica::RaftGroup* const group : local_groups_) {  // Raft group 0 stores the catalog itself
-    if (group->id() != RaftGroupId(0)) group->set_catalog_current(current);
+    if (group->id() != catalog::kCatalogGroup) group->set_catalog_current(current);
   }
 }
 
 // A cluster below feature level 3 has no users or ACLs. If the configuration file enforces ACLs and the node
 // does not know the feature level yet, clients must wait, because they would treat a denial as final.
 bool CoreContext::is_secured() const {
-  const bool enforces = options_.authorization == AuthorizationMode::on;
+  const bool enforces = options_.authorization == catalog::AuthorizationMode::on;
   if (cluster_.level() < FeatureLevel(3)) return enforces && !cluster_.current();
   return (knows_clients_ || enforces) && !options_.serves_cut_off;
 }
 
 bool CoreContext::adopt_settings() {
   const obs::LogLevel log_level = options_.log_level;
-  take_settings(file_options_, cluster_.catalog(), options_);
+  catalog::take_settings(file_options_, cluster_.catalog(), options_);
   if (is_controller_core()) log_settings(log_, file_options_, cluster_.catalog(), reported_settings_);
   if (options_.log_level != log_level) log_.set_level(options_.log_level);
   return cluster_.set_defaults(options_.topic_defaults);

@@ -16,14 +16,14 @@ namespace esc::broker {
 // Finds a topic by id or, for older API versions, by name. Returns null if it does not exist.
 [[nodiscard]] inline const TopicView* find_topic(const ClusterView& cluster, bool by_id, const wire::Uuid& id,
                                                  std::string_view name) {
-  return by_id ? cluster.find(replica::TopicId(id.bytes)) : cluster.find(name);
+  return by_id ? cluster.find(TopicId(id.bytes)) : cluster.find(name);
 }
 
 // Sets item.partition and item.group (the Raft group) for a Kafka partition index. If the partition does not
 // exist, sets item.code and returns false.
 template <class Item>
 bool locate(const TopicView* view, std::int32_t index, Item& item) {
-  const replica::PartitionAssignment* assignment = ClusterView::partition(view, index);
+  const catalog::PartitionAssignment* assignment = ClusterView::partition(view, index);
   if (assignment == nullptr) {
     item.code = wire::ErrorCode::unknown_topic_or_partition;
     return false;
@@ -63,7 +63,7 @@ template <class Topics>
   return count;
 }
 
-[[nodiscard]] inline wire::Uuid to_uuid(const replica::TopicId& id) {
+[[nodiscard]] inline wire::Uuid to_uuid(const TopicId& id) {
   wire::Uuid uuid;
   uuid.bytes = id;
   return uuid;

@@ -1,8 +1,8 @@
 #include "coordinators.h"
 
 #include "../core/request_fields.h"
+#include "../core/settings.h"
 #include "../core/waiting_calls.h"
-#include "../settings/node_settings.h"
 #include "esc/base/crc32c.h"
 
 namespace esc::broker {
@@ -10,11 +10,11 @@ namespace {
 
 constexpr Nanos kTopicCheckInterval = 5 * kSecond;
 
-coord::TopicInfo info(const replica::Topic& topic) {
+coord::TopicInfo info(const catalog::Topic& topic) {
   return {topic.name, to_uuid(topic.id), static_cast<std::int32_t>(topic.partitions.size())};
 }
 
-std::optional<coord::TopicInfo> info_or_nothing(const replica::Topic* topic) {
+std::optional<coord::TopicInfo> info_or_nothing(const catalog::Topic* topic) {
   return topic == nullptr ? std::nullopt : std::optional(info(*topic));
 }
 
@@ -30,7 +30,7 @@ std::optional<coord::TopicInfo> KnownTopics::find(std::string_view name) const {
 }
 
 std::optional<coord::TopicInfo> KnownTopics::find(const wire::Uuid& id) const {
-  return info_or_nothing(cluster_.catalog().find(replica::TopicId(id.bytes)));
+  return info_or_nothing(cluster_.catalog().find(TopicId(id.bytes)));
 }
 
 void KnownTopics::each(const std::function<void(const coord::TopicInfo&)>& visit) const {
@@ -38,12 +38,13 @@ void KnownTopics::each(const std::function<void(const coord::TopicInfo&)>& visit
 }
 
 bool KnownTopics::shows(const coord::Viewer& viewer, std::string_view topic) const {
-  if (viewer.principal.empty() || context_.options().authorization == AuthorizationMode::off) return true;
+  if (viewer.principal.empty() || context_.options().authorization == catalog::AuthorizationMode::off)
+    return true;
   const auth::Principals client{viewer.principal, viewer.groups};
   const std::uint32_t operations =
       cluster_.authorizer_for(client).operations(client, viewer.host, auth::ResourceType::topic, topic);
   if ((operations & auth::bit(auth::Operation::describe)) != 0) return true;
-  if (context_.options().authorization == AuthorizationMode::on) return false;
+  if (context_.options().authorization == catalog::AuthorizationMode::on) return false;
   const std::string host(viewer.host);
   context_.omissions().note({.principal = std::string(viewer.principal), .address = host, .host = host},
                             {.operation = auth::Operation::describe,
@@ -216,10 +217,10 @@ std::uint32_t Coordinators::do_work(Nanos now) {
 // counts as deleted only once the catalog has reached `known_at`.
 void Coordinators::forget_topics(Machine& machine) const {
   if (machine.term == Term(0)) return;
-  const replica::Catalog& catalog = context_.cluster().catalog();
+  const catalog::Catalog& catalog = context_.cluster().catalog();
   for (const auto& [group, stored] : machine.coordinator->state().groups()) {
     for (const auto& [name, offsets] : stored.topics) {
-      const bool known = catalog.find(replica::TopicId(offsets.topic_id.bytes)) != nullptr;
+      const bool known = catalog.find(TopicId(offsets.topic_id.bytes)) != nullptr;
       if (!known && catalog.applied().value() >= offsets.known_at)
         machine.coordinator->forget_topic(group, name);
     }

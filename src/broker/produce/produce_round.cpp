@@ -184,8 +184,7 @@ void report_large_batches(CoreContext& context, std::span<const wire::ProduceRes
     const auto count = std::ranges::count(topic.partition_responses, wire::ErrorCode::message_too_large,
                                           &wire::ProduceResponse::Partition::error_code);
     if (count == 0) continue;
-    const replica::Topic* const by_id =
-        context.cluster().catalog().find(replica::TopicId(topic.topic_id.bytes));
+    const catalog::Topic* const by_id = context.cluster().catalog().find(TopicId(topic.topic_id.bytes));
     context.limits().reject(Limit::message_bytes,
                             "topic " + (by_id != nullptr ? by_id->name : std::string(topic.name)),
                             static_cast<std::uint64_t>(count));

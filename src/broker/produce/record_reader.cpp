@@ -140,7 +140,7 @@ void RecordReader::read(RequestMemory& memory, const TopicView& view, wire::Prod
   const wire::BatchView batch = *wire::BatchView::parse(item.batch);
   const bool with_ids = view.settings.dedup_window_ms > 0;
   limits.compacted = view.settings.cleanup_compact;
-  RecordWork work{.limits = limits, .compression = compression_of(view.settings, batch.codec())};
+  RecordWork work{.limits = limits, .compression = catalog::compression_of(view.settings, batch.codec())};
   const std::size_t plain_bytes_here = work.compression ? kRecompressBytesHere : kPlainBytesHere;
   const bool is_long = !with_ids && (work.compression ? batch.size() > kRecompressBytesHere
                                                       : batch.codec() != wire::Codec::none &&
@@ -183,7 +183,7 @@ wire::BatchVerdict RecordReader::read_ids(RequestMemory& memory, const TopicView
   const dedup::IdKey key = dedup::make_key(view.topic->id, as_bytes(context_.options().cluster_id));
   bool any = false;
   const wire::BatchVerdict verdict = wire::check_event_ids(
-      batch, records, limits, event_id_rule(view.settings),
+      batch, records, limits, catalog::event_id_rule(view.settings),
       [&](std::int32_t number, const wire::NullableBytes& bytes) {
         ids[static_cast<std::size_t>(number)] = bytes ? dedup::make_id(key, *bytes) : dedup::Id{};
         any = any || bytes.has_value();

@@ -27,7 +27,7 @@ std::string random_key(const Prng& prng, std::uint64_t stream) {
 // An unknown user must always get the same salt from every node, or two attempts would reveal that the user
 // does not exist. The key derives from the node users' password, a secret that all nodes share.
 std::string key_for_unknown_users(const BrokerOptions& options, const Prng& prng) {
-  for (const replica::User& user : options.node_users) {
+  for (const catalog::User& user : options.node_users) {
     for (const auth::Credential& credential : user.credentials)
       return auth::keyed_hash(credential.server_key, "users who do not exist");
   }
@@ -39,7 +39,7 @@ auth::Hash scram_hash(Mechanism mechanism) {
 }
 
 // Returns null if the user has no credential for this mechanism.
-const auth::Credential* find_credential(const replica::User& user, Mechanism mechanism) {
+const auth::Credential* find_credential(const catalog::User& user, Mechanism mechanism) {
   const auto found = std::ranges::find_if(user.credentials, [mechanism](const auth::Credential& each) {
     return mechanism == Mechanism::plain || each.hash == scram_hash(mechanism);
   });
@@ -47,7 +47,7 @@ const auth::Credential* find_credential(const replica::User& user, Mechanism mec
 }
 
 // Adds the user's previous password to the claim, unless that password has expired.
-void add_former(Claim& claim, const replica::User& user, auth::Hash hash, CoreContext& context) {
+void add_former(Claim& claim, const catalog::User& user, auth::Hash hash, CoreContext& context) {
   for (const auth::FormerCredential& each : user.former) {
     const WallMs remaining_ms = each.ends_ms - context.router().time();
     if (each.credential.hash != hash || remaining_ms <= 0) continue;
@@ -85,14 +85,14 @@ Authenticator::Authenticator(CoreContext& context)
 std::optional<Claim> Authenticator::examine(Mechanism mechanism, std::string_view name,
                                             std::string_view acts_for,
                                             const auth::NodeExtensions& extensions) const {
-  const replica::Catalog& catalog = context_.cluster().catalog();
-  const replica::User* const node = find_node_user(name);
+  const catalog::Catalog& catalog = context_.cluster().catalog();
+  const catalog::User* const node = find_node_user(name);
   const bool for_nobody = node != nullptr && acts_for == auth::kNobody;
   const bool acts = !acts_for.empty() && acts_for != name && !for_nobody;
   if ((node == nullptr || acts) && !knows_users()) return std::nullopt;
 
-  const replica::User* const asker = node != nullptr ? node : catalog.find_user(name);
-  const replica::User* const user = acts ? catalog.find_user(acts_for) : asker;
+  const catalog::User* const asker = node != nullptr ? node : catalog.find_user(name);
+  const catalog::User* const user = acts ? catalog.find_user(acts_for) : asker;
   const auth::Credential* const credential = asker == nullptr ? nullptr : find_credential(*asker, mechanism);
   Claim claim{.name = std::string(name),
               .mechanism = mechanism,
@@ -146,7 +146,7 @@ Result<Claim> Authenticator::examine_certificate(ListenerId listener, std::strin
   const Principals& principals = principals_[listener.value()];
   const auto name = auth::certificate_user(principals.source, principals.rules, subject, alternative_names);
   if (!name) return std::unexpected(name.error());
-  const replica::User* const user = context_.cluster().catalog().find_user(*name);
+  const catalog::User* const user = context_.cluster().catalog().find_user(*name);
   if (user != nullptr && user->locked)
     return fail(Errc::invalid_argument, "the user is locked (certificate name: " + shown(*name) + ")");
   Claim claim{.name = *name, .user = {.name = *name}, .known_by = IdentitySource::certificate};
@@ -158,7 +158,7 @@ Result<Claim> Authenticator::examine_certificate(ListenerId listener, std::strin
 }
 
 bool Authenticator::holds(const Claim& claim) const {
-  const replica::User* const user = context_.cluster().catalog().find_user(claim.user.name);
+  const catalog::User* const user = context_.cluster().catalog().find_user(claim.user.name);
   switch (claim.known_by) {
     case IdentitySource::node: return true;
     case IdentitySource::user: return user != nullptr && *user == claim.user;
@@ -171,15 +171,15 @@ bool Authenticator::holds(const Claim& claim) const {
   return false;
 }
 
-std::string Authenticator::mark_of(const replica::User& user) const {
+std::string Authenticator::mark_of(const catalog::User& user) const {
   std::string text = "mark ";
   for (const auth::Credential& credential : user.credentials) text += credential.stored_key;
   return auth::keyed_hash(unknown_users_key_, text + user.name);
 }
 
-const replica::User* Authenticator::find_node_user(std::string_view name) const {
+const catalog::User* Authenticator::find_node_user(std::string_view name) const {
   const auto& users = context_.options().node_users;
-  const auto found = std::ranges::find(users, name, &replica::User::name);
+  const auto found = std::ranges::find(users, name, &catalog::User::name);
   return found == users.end() ? nullptr : &*found;
 }
 

@@ -51,7 +51,7 @@ struct Claim {
   std::string_view objection{};              // if not empty, the reason to reject even a correct password
   // The user that the client acts as. If a node impersonates a user, this is the impersonated user, and
   // `name` is the node's internal user.
-  replica::User user{};
+  catalog::User user{};
   // The source of the identity. If it is IdentitySource::user, the field `user` is a copy of the catalog
   // entry.
   IdentitySource known_by{};
@@ -128,7 +128,7 @@ class Authenticator {
   [[nodiscard]] bool holds(const Claim& claim) const;
   // Returns a fingerprint that changes with the user's passwords but reveals nothing about them. All nodes
   // compute the same value and use it to check that a console session is still valid.
-  [[nodiscard]] std::string mark_of(const replica::User& user) const;
+  [[nodiscard]] std::string mark_of(const catalog::User& user) const;
 
   // Returns a unique, unpredictable nonce.
   [[nodiscard]] std::string new_nonce();
@@ -143,7 +143,7 @@ class Authenticator {
     auth::PrincipalSource source;
     auth::PrincipalRules rules;
   };
-  [[nodiscard]] const replica::User* find_node_user(std::string_view name) const;
+  [[nodiscard]] const catalog::User* find_node_user(std::string_view name) const;
 
   CoreContext& context_;
   // The key from which dummy SCRAM salts are derived for nonexistent users, so that a client cannot detect

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <cstring>
 
-#include "../admin/user_change.h"
 #include "../fetch/fetch_session.h"
 #include "../produce/produce_stream.h"
 #include "clients.h"
 #include "esc/auth/acl.h"
 #include "esc/auth/node_access.h"
 #include "esc/base/text.h"
+#include "esc/catalog/user_change.h"
 #include "esc/flight/core_recorder.h"
 
 namespace esc::broker {
@@ -596,8 +596,8 @@ void Connection::admit(Claim claim) {
   client_.principal = "User:" + claim.user.name;
   client_.groups = auth::group_principals(claim.user.groups);
   // Admin socket clients are administrators, but a user that a node impersonates does not inherit this.
-  client_.administrator =
-      is_administrator(context_.options(), claim.user) || (by_socket && claim.user.name == claim.name);
+  client_.administrator = catalog::is_administrator(context_.options(), claim.user) ||
+                          (by_socket && claim.user.name == claim.name);
   if (const std::string& host = claim.client_host; !host.empty()) {
     client_.host = host;
     client_.address = host.contains(':') ? "[" + host + "]:0" : host + ":0";  // the port is not known

@@ -12,7 +12,7 @@
 namespace esc::broker {
 namespace {
 
-using Entity = replica::QuotaEntity;
+using Entity = catalog::QuotaEntity;
 
 constexpr Nanos kReportEvery = 100 * kMillisecond;
 // Requests are frequent and small. Topic mutations and connections come in bursts, for which Kafka also
@@ -30,20 +30,20 @@ constexpr Nanos kResponseDelayMax = 5 * kSecond;  // below the request timeout o
 constexpr std::size_t kMetersKept = 1'000;
 constexpr std::size_t kMetersMax = 20'000;
 
-Nanos burst_of(QuotaKind kind) {
-  const bool in_bunches = kind == QuotaKind::mutations || kind == QuotaKind::connections;
+Nanos burst_of(catalog::QuotaKind kind) {
+  const bool in_bunches = kind == catalog::QuotaKind::mutations || kind == catalog::QuotaKind::connections;
   return in_bunches ? kBurstOfOthers : kBurstOfRequests;
 }
 
-Nanos throttle_for(QuotaKind kind, Nanos debt) {
-  if (kind == QuotaKind::produced_bytes) return std::min(debt, kProduceThrottleMax);
+Nanos throttle_for(catalog::QuotaKind kind, Nanos debt) {
+  if (kind == catalog::QuotaKind::produced_bytes) return std::min(debt, kProduceThrottleMax);
   // The wait exceeds a second only if the client has so many connections that its debt keeps growing.
-  if (kind == QuotaKind::request_time)
+  if (kind == catalog::QuotaKind::request_time)
     return std::min(debt, std::clamp(debt - kThrottleMax, kWaitForTimeMax, kThrottleMax));
   return std::min(debt, kThrottleMax);
 }
 
-const ClientQuotas::CoreShare* quota_share(const Connection* client, QuotaKind kind) {
+const ClientQuotas::CoreShare* quota_share(const Connection* client, catalog::QuotaKind kind) {
   if (client == nullptr || client->quotas == nullptr) return nullptr;
   const ClientQuotas::CoreShare& share = client->quotas->shares[std::to_underlying(kind)];
   return share.meter == nullptr ? nullptr : &share;
@@ -73,7 +73,8 @@ void Quotas::recognize(Connection& client, std::string_view client_id) {
   client.quotas = find(client.client(), client_id);
   client.quotas->has_produced = produced_before_move;
   if (is_new)
-    delay_responses(client, throttle_for(QuotaKind::request_time, debt(&client, QuotaKind::request_time)));
+    delay_responses(client, throttle_for(catalog::QuotaKind::request_time,
+                                         debt(&client, catalog::QuotaKind::request_time)));
 }
 
 void Quotas::delay_responses(Connection& client, Nanos wait) const {
@@ -83,7 +84,7 @@ void Quotas::delay_responses(Connection& client, Nanos wait) const {
 
 bool Quotas::count_produce(Connection* client, std::uint32_t bytes, bool has_response) {
   if (client == nullptr || client->quotas == nullptr) return true;
-  const Nanos owed = debt(client, QuotaKind::produced_bytes);
+  const Nanos owed = debt(client, catalog::QuotaKind::produced_bytes);
   // A producer with acks=0 would lose a rejected request, so it is only throttled.
   if (has_response && owed > kBacklogMax) {
     delay_responses(*client, owed);  // delays the close, too, so that the client does not retry at once
@@ -92,29 +93,29 @@ bool Quotas::count_produce(Connection* client, std::uint32_t bytes, bool has_res
   }
   const bool is_first = !std::exchange(client->quotas->has_produced, true);
   if (is_first && has_response) delay_responses(*client, owed);
-  count(client, QuotaKind::produced_bytes, bytes);
+  count(client, catalog::QuotaKind::produced_bytes, bytes);
   return true;
 }
 
-void Quotas::count(const Connection* client, QuotaKind kind, double amount) {
+void Quotas::count(const Connection* client, catalog::QuotaKind kind, double amount) {
   const ClientQuotas::CoreShare* const share = quota_share(client, kind);
   if (share != nullptr) charge(share->meter, QuotaMeter::price(amount, share->rate));
 }
 
-Nanos Quotas::debt(const Connection* client, QuotaKind kind) const {
+Nanos Quotas::debt(const Connection* client, catalog::QuotaKind kind) const {
   const ClientQuotas::CoreShare* const share = any() ? quota_share(client, kind) : nullptr;
   return share == nullptr ? 0 : share->meter->meter.debt(context_.env().clock.now());
 }
 
 std::uint32_t Quotas::fetch_bytes_max(const Connection* client) const {
   const ClientQuotas::CoreShare* const share =
-      any() ? quota_share(client, QuotaKind::fetched_bytes) : nullptr;
+      any() ? quota_share(client, catalog::QuotaKind::fetched_bytes) : nullptr;
   const double bytes_max = UINT32_MAX;
   return share == nullptr ? UINT32_MAX : static_cast<std::uint32_t>(std::min(share->rate, bytes_max));
 }
 
-std::int32_t Quotas::hold_up(Connection* client, std::optional<QuotaKind> kind) {
-  Nanos wait = throttle_for(QuotaKind::request_time, debt(client, QuotaKind::request_time));
+std::int32_t Quotas::hold_up(Connection* client, std::optional<catalog::QuotaKind> kind) {
+  Nanos wait = throttle_for(catalog::QuotaKind::request_time, debt(client, catalog::QuotaKind::request_time));
   if (kind) wait = std::max(wait, throttle_for(*kind, debt(client, *kind)));
   if (wait < kMillisecond) return 0;
   context_.metrics().throttle.record(static_cast<std::uint64_t>(wait));
@@ -141,7 +142,7 @@ std::unique_ptr<ClientQuotas> Quotas::find(const ClientIdentity& client, std::st
                                           Entity{.named = Entity::kUser},
                                           Entity{.named = Entity::kClient, .client = found->client_id},
                                           Entity{.named = Entity::kClient}};
-  const replica::Catalog::Quotas& quotas = context_.cluster().catalog().quotas();
+  const catalog::Catalog::Quotas& quotas = context_.cluster().catalog().quotas();
   for (const Entity& entity : in_order) {
     const auto quota = quotas.find(entity);
     if (quota == quotas.end()) continue;
@@ -149,9 +150,9 @@ std::unique_ptr<ClientQuotas> Quotas::find(const ClientIdentity& client, std::st
     if ((entity.named & Entity::kUser) != 0) who.user = user;
     if ((entity.named & Entity::kClient) != 0) who.client = found->client_id;
     for (const auto& [key, rate] : quota->second) {
-      const auto* const place = std::ranges::find(kQuotaKeys, key);
-      if (place == kQuotaKeys.end()) continue;
-      const auto kind = static_cast<QuotaKind>(place - kQuotaKeys.begin());
+      const auto* const place = std::ranges::find(catalog::kQuotaKeys, key);
+      if (place == catalog::kQuotaKeys.end()) continue;
+      const auto kind = static_cast<catalog::QuotaKind>(place - catalog::kQuotaKeys.begin());
       ClientQuotas::CoreShare& share = found->shares[std::to_underlying(kind)];
       if (share.meter == nullptr) share = {.meter = meter_at({.kind = kind, .who = who}, rate), .rate = rate};
     }
@@ -161,16 +162,17 @@ std::unique_ptr<ClientQuotas> Quotas::find(const ClientIdentity& client, std::st
 
 Nanos Quotas::reject_connection(const std::string& host) {
   if (!any() || host.empty()) return 0;
-  const replica::Catalog::Quotas& quotas = context_.cluster().catalog().quotas();
+  const catalog::Catalog::Quotas& quotas = context_.cluster().catalog().quotas();
   const Entity who{.named = Entity::kAddress, .address = host};
   auto quota = quotas.find(who);
   if (quota == quotas.end()) quota = quotas.find(Entity{.named = Entity::kAddress});
   if (quota == quotas.end()) return 0;
   const double rate = quota->second.front().second;  // an address has no other quota
-  const std::shared_ptr<SharedMeter> meter = meter_at({.kind = QuotaKind::connections, .who = who}, rate);
+  const std::shared_ptr<SharedMeter> meter =
+      meter_at({.kind = catalog::QuotaKind::connections, .who = who}, rate);
   const Nanos wait = meter->meter.debt(context_.env().clock.now());
   if (wait == 0) charge(meter, QuotaMeter::price(1, rate));
-  return throttle_for(QuotaKind::connections, wait);
+  return throttle_for(catalog::QuotaKind::connections, wait);
 }
 
 // --- usage accounting ----------------------------------------------------------------------------------

@@ -24,9 +24,9 @@
 #include <string_view>
 #include <vector>
 
-#include "../settings/quota_keys.h"
 #include "esc/broker/client_identity.h"
 #include "esc/broker/core_context.h"
+#include "esc/catalog/quota_keys.h"
 #include "quota_meter.h"
 
 namespace esc::broker {
@@ -38,8 +38,8 @@ class Connection;
 // quota.
 struct QuotaUse {
   struct Of {
-    QuotaKind kind{};
-    replica::QuotaEntity who{};
+    catalog::QuotaKind kind{};
+    catalog::QuotaEntity who{};
     auto operator<=>(const Of&) const = default;
   };
   Of of{};
@@ -64,7 +64,7 @@ struct ClientQuotas {
   };
   std::uint64_t version = 0;  // quotas_version() at the time of the lookup, or 0 after drop_meters()
   std::string client_id{};
-  std::array<CoreShare, kQuotaKeys.size()> shares{};  // by QuotaKind
+  std::array<CoreShare, catalog::kQuotaKeys.size()> shares{};  // by QuotaKind
   bool has_produced = false;
 
   // Releases the meters, which belong to one core. The next request looks them up again.
@@ -92,7 +92,7 @@ class Quotas {
   [[nodiscard]] bool any() const { return !context_.cluster().catalog().quotas().empty(); }
   void recognize(Connection& client, std::string_view client_id);
   // Charges `amount` to the client's quota. `client` is null if the connection has closed.
-  void use(const Connection* client, QuotaKind kind, double amount) {
+  void use(const Connection* client, catalog::QuotaKind kind, double amount) {
     if (any()) count(client, kind, amount);
   }
   // Charges a Produce request to the client's quota. Returns false if the debt is too large to accept the
@@ -102,12 +102,12 @@ class Quotas {
     return !any() || count_produce(client, bytes, has_response);
   }
   // Returns how long the client must wait to be within this quota.
-  [[nodiscard]] Nanos debt(const Connection* client, QuotaKind kind) const;
+  [[nodiscard]] Nanos debt(const Connection* client, catalog::QuotaKind kind) const;
   // Returns the size limit of one Fetch response, or UINT32_MAX if no quota applies.
   [[nodiscard]] std::uint32_t fetch_bytes_max(const Connection* client) const;
   // Throttles the connection if it is in debt, and returns throttle_time_ms for the response. `kind` is
   // the quota that applies in addition to request time.
-  std::int32_t hold_up(Connection* client, std::optional<QuotaKind> kind);
+  std::int32_t hold_up(Connection* client, std::optional<catalog::QuotaKind> kind);
   // Applies the connection rate quota to a new connection. Returns 0 if the connection is accepted. Otherwise
   // returns how long the caller must wait before it closes the connection.
   [[nodiscard]] Nanos reject_connection(const std::string& host);
@@ -116,7 +116,7 @@ class Quotas {
   void add(const std::vector<QuotaUse>& uses);
 
  private:
-  void count(const Connection* client, QuotaKind kind, double amount);
+  void count(const Connection* client, catalog::QuotaKind kind, double amount);
   [[nodiscard]] bool count_produce(Connection* client, std::uint32_t bytes, bool has_response);
   void delay_responses(Connection& client, Nanos wait) const;
   void charge(const std::shared_ptr<SharedMeter>& meter, Nanos price);

@@ -92,7 +92,7 @@ void RequestManager::serve_measured(Request& request) {
   const Nanos begun = clock.exact();
   serve_(*request.broker, request);
   const double seconds = static_cast<double>(clock.exact() - begun) / static_cast<double>(kSecond);
-  quotas_.use(client, QuotaKind::request_time, 100 * seconds);
+  quotas_.use(client, catalog::QuotaKind::request_time, 100 * seconds);
 }
 
 std::int32_t RequestManager::hold_up(Request& request) {

@@ -13,7 +13,7 @@ namespace {
 using DescribedConfigs = wire::Array<wire::DescribeConfigsResponse::Config>;
 
 // All values are strings, because JavaScript would round 64-bit integers.
-Json key_help_json(const broker::TopicKeyHelp& key) {
+Json key_help_json(const catalog::TopicKeyHelp& key) {
   Json json = {{"name", key.name},
                {"category", key.category},
                {"explanation", key.explanation},
@@ -33,7 +33,7 @@ Json key_help_json(const broker::TopicKeyHelp& key) {
 // `configs` describes a topic if `of_topic` is true, and otherwise the defaults of all nodes.
 ops::HttpResponse topic_settings_response(const Call& call, DescribedConfigs configs, bool of_topic) {
   Json list = Json::array();
-  for (const broker::TopicKeyHelp& key : call.services.options.topic_keys) {
+  for (const catalog::TopicKeyHelp& key : call.services.options.topic_keys) {
     Json& json = list.emplace_back(key_help_json(key));
     const auto config = std::ranges::find(configs, of_topic ? key.name : key.node_name,
                                           &wire::DescribeConfigsResponse::Config::name);

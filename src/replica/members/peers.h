@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "esc/base/feature_level.h"
+#include "esc/base/node_record.h"
 #include "esc/peer/links.h"
 #include "esc/raft/configuration.h"
-#include "esc/replica/node_record.h"
 #include "payload_parts.h"
 #include "peer_sender.h"
 

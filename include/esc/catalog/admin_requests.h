@@ -1,6 +1,6 @@
 // The admin requests, with one type for each kind of change to the catalog (the cluster metadata).
-// admin_codec.h encodes a request for the leader of Raft group 0, where validate_request()
-// (admin_validation.h) turns it into a command for the Raft log.
+// On the leader of Raft group 0, validate_request() (validation.h) turns a request into a command for the
+// Raft log.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +12,11 @@
 #include "esc/auth/acl.h"
 #include "esc/auth/credential.h"
 #include "esc/base/ids.h"
-#include "esc/broker/topic_settings.h"
-#include "esc/replica/catalog.h"
+#include "esc/catalog/catalog.h"
+#include "esc/catalog/topic_settings.h"
 #include "esc/wire/error_code.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 
 // In each of the following types, kRepeatable is true if the request is idempotent. A request that is not
 // idempotent cannot simply be retried when its outcome is unknown. Instead, is_reflected_in_catalog() checks
@@ -33,8 +33,8 @@ struct CreateTopic {
 
 struct DeleteTopic {
   static constexpr bool kRepeatable = false;
-  std::string topic{};    // empty to delete by id
-  replica::TopicId id{};  // used only if `topic` is empty
+  std::string topic{};  // empty to delete by id
+  TopicId id{};         // used only if `topic` is empty
   bool operator==(const DeleteTopic&) const = default;
 };
 
@@ -61,7 +61,7 @@ struct ConfigureTopic {
 // Changes the dynamic settings of one node, all nodes or a consumer group.
 struct ConfigureOwner {
   static constexpr bool kRepeatable = true;
-  replica::SettingsOwner owner{};
+  SettingsOwner owner{};
   SettingsChange wanted{};
   bool operator==(const ConfigureOwner&) const = default;
 };
@@ -133,7 +133,7 @@ struct ChangeQuota {
     bool operator==(const Change&) const = default;
     static void describe(auto& fields, auto& self) { fields(self.key, self.value, self.removed); }
   };
-  replica::QuotaEntity entity{};
+  QuotaEntity entity{};
   std::vector<Change> changes{};
   bool operator==(const ChangeQuota&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.entity, self.changes); }
@@ -154,7 +154,7 @@ struct AdminOutcome {
   std::string message{};
   // Validation uses the following fields to return values that the request did not specify, such as the id of
   // a new topic. They have no other use.
-  replica::TopicId id{};
+  TopicId id{};
   std::int32_t partitions = -1;
   std::string topic{};  // the topic name, if the request had only the id
   static void describe(auto& fields, auto& self) {
@@ -184,4 +184,4 @@ struct CatalogRequest {
   }
 };
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -12,9 +12,9 @@
 #include <string_view>
 #include <variant>
 
-#include "esc/broker/topic_settings.h"
+#include "esc/catalog/topic_settings.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 
 // The prefix of a dedup.id value that names a record header.
 inline constexpr std::string_view kIdHeaderPrefix = "header:";
@@ -92,4 +92,4 @@ struct TopicKey {
 [[nodiscard]] std::string value_of(const TopicKey& key, const TopicSettings& settings,
                                    const std::string* kept);
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -1,11 +1,11 @@
-#include "esc/broker/topic_settings.h"
+#include "esc/catalog/topic_settings.h"
 
 #include <algorithm>
 
 #include "esc/base/text.h"
-#include "topic_keys.h"
+#include "esc/catalog/topic_keys.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 namespace {
 
 // A hidden override that records the version of the defaults with which a topic was created. Older releases
@@ -66,28 +66,6 @@ Status check_together(const TopicSettings& settings, const TopicOverrides& overr
 }
 
 }  // namespace
-
-void apply_to(const TopicSettings& settings, replica::Partition& partition) {
-  const bool deletes = settings.cleanup_delete;
-  partition.set_retention({deletes ? settings.retention_ms : -1, deletes ? settings.retention_bytes : -1});
-  partition.set_log_append_time(settings.log_append_time);
-  std::optional<replica::CompactionRules> rules;
-  if (settings.cleanup_compact) {
-    rules = {.delete_retention_ms = settings.delete_retention_ms,
-             .min_lag_ms = settings.min_compaction_lag_ms,
-             .max_lag_ms = settings.max_compaction_lag_ms,
-             .dirty_permille = static_cast<std::uint32_t>(settings.min_cleanable_dirty_ratio * 1000)};
-  }
-  partition.set_compaction(rules);
-}
-
-replica::RollRules roll_rules(const TopicSettings& settings) {
-  // Only sealed segments are compacted, so they must roll within max.compaction.lag.ms (KIP-354).
-  const std::int64_t ms = settings.cleanup_compact
-                              ? std::min(settings.segment_ms, settings.max_compaction_lag_ms)
-                              : settings.segment_ms;
-  return {static_cast<std::uint64_t>(settings.segment_bytes), ms};
-}
 
 std::optional<wire::CompressionSettings> compression_of(const TopicSettings& settings, wire::Codec codec) {
   if (!settings.codec || *settings.codec == codec) return std::nullopt;
@@ -199,4 +177,4 @@ const char* topic_name_problem(std::string_view name) {
   return legal ? nullptr : "the topic name has characters other than letters, digits, '.', '_' and '-'";
 }
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

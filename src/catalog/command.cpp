@@ -1,8 +1,8 @@
-#include "esc/replica/catalog_command.h"
+#include "esc/catalog/command.h"
 
 #include "esc/base/fields.h"
 
-namespace esc::replica {
+namespace esc::catalog {
 namespace {
 
 template <std::size_t... Places>
@@ -34,4 +34,4 @@ std::optional<CatalogCommand> decode_catalog_command(ByteView bytes) {
   return command;
 }
 
-}  // namespace esc::replica
+}  // namespace esc::catalog

@@ -1,11 +1,11 @@
 // Pure functions that apply admin requests to a user's credentials, user groups and console sessions.
 #pragma once
 
-#include "admin_requests.h"
 #include "esc/base/feature_level.h"
-#include "esc/broker/options.h"
+#include "esc/catalog/admin_requests.h"
+#include "esc/catalog/node_options.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 
 inline constexpr FeatureLevel kLevelOfCredentialOrigins{4};
 inline constexpr FeatureLevel kLevelOfLogouts{4};
@@ -21,16 +21,15 @@ inline constexpr std::string_view kTooManyGroups =
     "a user can belong to at most 100 user groups; use fewer groups";
 
 // Returns true if the user is an administrator, directly or through a user group in kafka.administrators.
-[[nodiscard]] bool is_administrator(const BrokerOptions& options, const replica::User& user);
+[[nodiscard]] bool is_administrator(const NodeOptions& options, const User& user);
 
 // Returns a copy of the user with the change applied. Applying the same change twice has no further effect.
 // User::origin is left unchanged, and origin_after() computes its new value.
-[[nodiscard]] replica::User changed_user(replica::User user, const ChangeUser& admin_request);
-[[nodiscard]] replica::CredentialOrigin origin_after(const replica::User& before,
-                                                     const ChangeUser& admin_request);
+[[nodiscard]] User changed_user(User user, const ChangeUser& admin_request);
+[[nodiscard]] CredentialOrigin origin_after(const User& before, const ChangeUser& admin_request);
 
 // Returns `logouts` with `session` added and expired entries removed. If there would be more than kLogoutsMax
 // entries, the result ends all sessions of the user.
-[[nodiscard]] replica::Logouts with_logout(replica::Logouts logouts, WallMs session, WallMs now);
+[[nodiscard]] Logouts with_logout(Logouts logouts, WallMs session, WallMs now);
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

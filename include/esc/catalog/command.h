@@ -15,10 +15,11 @@
 #include "esc/auth/acl.h"
 #include "esc/auth/credential.h"
 #include "esc/base/ids.h"
-#include "esc/replica/node_record.h"
-#include "esc/replica/partition.h"
+#include "esc/base/node_record.h"
+#include "esc/base/topic_id.h"
+#include "esc/base/units.h"
 
-namespace esc::replica {
+namespace esc::catalog {
 
 struct PartitionAssignment {
   PartitionId id;
@@ -123,7 +124,7 @@ struct QuotaEntity {
 // Pairs of a Kafka quota key and a positive limit, sorted by key.
 using QuotaValues = std::vector<std::pair<std::string, double>>;
 
-// --- commands ---------------------------------------------------------------------------------------------
+namespace command {
 
 struct CreateTopic {
   Topic topic;
@@ -214,14 +215,18 @@ struct SetLogouts {
   static void describe(auto& fields, auto& self) { fields(self.user, self.logouts, self.expired_before); }
 };
 
+}  // namespace command
+
 // The first byte of an encoded command is the 1-based position of its type in this list. New commands must
 // therefore be added at the end.
-using CatalogCommand = std::variant<CreateTopic, DeleteTopic, AddPartitions, SetOverrides, SetNodes,
-                                    SetLeaderPreference, SetSettings, SetRaftGroupCount, SetUser, DeleteUser,
-                                    ChangeAcls, SetQuota, SetUserOfLevel4, SetLogouts>;
+using CatalogCommand =
+    std::variant<command::CreateTopic, command::DeleteTopic, command::AddPartitions, command::SetOverrides,
+                 command::SetNodes, command::SetLeaderPreference, command::SetSettings,
+                 command::SetRaftGroupCount, command::SetUser, command::DeleteUser, command::ChangeAcls,
+                 command::SetQuota, command::SetUserOfLevel4, command::SetLogouts>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.
 [[nodiscard]] std::optional<CatalogCommand> decode_catalog_command(ByteView bytes);
 
-}  // namespace esc::replica
+}  // namespace esc::catalog

@@ -15,15 +15,15 @@
 #include <string>
 #include <string_view>
 
-#include "esc/broker/options.h"
-#include "esc/broker/topic_settings.h"
-#include "esc/replica/catalog.h"
+#include "esc/catalog/catalog.h"
+#include "esc/catalog/node_options.h"
+#include "esc/catalog/topic_settings.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 
 inline constexpr std::int8_t kResourceTopic = 2;
-inline constexpr std::int8_t kResourceBroker = replica::SettingsOwner::kNode;
-inline constexpr std::int8_t kResourceGroup = replica::SettingsOwner::kGroup;
+inline constexpr std::int8_t kResourceBroker = SettingsOwner::kNode;
+inline constexpr std::int8_t kResourceGroup = SettingsOwner::kGroup;
 
 struct NodeKey {
   std::string_view name;
@@ -32,8 +32,8 @@ struct NodeKey {
   std::int64_t min = 0;
   std::int64_t max = 0;
   std::span<const std::string_view> words{};  // the names of an enumeration, indexed by value
-  std::int64_t (*get)(const BrokerOptions&) = nullptr;
-  void (*set)(BrokerOptions&, std::int64_t) = nullptr;
+  std::int64_t (*get)(const NodeOptions&) = nullptr;
+  void (*set)(NodeOptions&, std::int64_t) = nullptr;
   std::string_view documentation;
 };
 // The stored name of kafka.authorization, which controls whether ACLs are enforced.
@@ -48,55 +48,55 @@ inline constexpr std::string_view kCutOffKey = "kafka.cut_off";
 }
 // Fails if `value` would make kafka.authorization less strict than the configuration file does. All other
 // settings pass this check.
-[[nodiscard]] Status check_against_file(const BrokerOptions& of_file, std::string_view name,
+[[nodiscard]] Status check_against_file(const NodeOptions& of_file, std::string_view name,
                                         std::string_view value);
 // Returns the dynamic node settings, sorted by name.
 [[nodiscard]] std::span<const NodeKey> node_keys();
-[[nodiscard]] std::string value_of(const NodeKey& key, const BrokerOptions& options);
+[[nodiscard]] std::string value_of(const NodeKey& key, const NodeOptions& options);
 // Returns the keys that `kafka-reassign-partitions --throttle` sets and later removes. They are stored and
 // shown but have no effect, because lagging followers are throttled automatically.
 [[nodiscard]] std::span<const std::string_view> throttle_keys();
 // Returns true if a key of the configuration file corresponds to a dynamic node setting or topic default.
 [[nodiscard]] bool is_shown_by_kafkas_name(std::string_view file_key);
 
-[[nodiscard]] replica::SettingsOwner settings_owner(NodeId node);
-[[nodiscard]] inline replica::SettingsOwner settings_of_all_nodes() {
+[[nodiscard]] SettingsOwner settings_owner(NodeId node);
+[[nodiscard]] inline SettingsOwner settings_of_all_nodes() {
   return {.type = kResourceBroker, .name = {}};
 }
 
-// Updates `options` to the values of the file, overridden by the dynamic settings for this node.
-void take_settings(const BrokerOptions& of_file, const replica::Catalog& catalog, BrokerOptions& options);
+// Returns the dynamic settings that apply to the node.
+[[nodiscard]] Settings settings_of_node(const Catalog& catalog, NodeId node);
 
-// Writes this node's new and changed dynamic settings to the server log. `told` holds the settings as of the
-// previous call, and the function updates it.
-void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const replica::Catalog& catalog,
-                  replica::Settings& told);
+// Updates `options` to the values of the file, overridden by the dynamic settings for this node.
+void take_settings(const NodeOptions& of_file, const Catalog& catalog, NodeOptions& options);
 
 // Returns the settings after applying `changes`. If `replaces_all` is true, the existing settings are
 // discarded first. The authorization settings are kept even then, so that a tool that does not know them
 // cannot disable authorization by omitting them. An error message lists the accepted values or explains where
 // to set the key.
-[[nodiscard]] Result<replica::Settings> change_node_settings(const BrokerOptions& of_file,
-                                                             const replica::Settings& before,
-                                                             const std::vector<ConfigChange>& changes,
-                                                             bool replaces_all);
+[[nodiscard]] Result<Settings> change_node_settings(const NodeOptions& of_file, const Settings& before,
+                                                    const std::vector<ConfigChange>& changes,
+                                                    bool replaces_all);
 
-// A dynamic setting of consumer groups that use server-side assignment (KIP-848).
+// The dynamic settings of a consumer group that uses server-side assignment (KIP-848).
+struct ConsumerTimes {
+  std::int32_t session_timeout_ms = 0;
+  std::int32_t heartbeat_interval_ms = 0;
+};
 struct ConsumerGroupKey {
   std::string_view name;
-  std::int32_t coord::ConsumerTimes::* field;
+  std::int32_t ConsumerTimes::* field;
   std::int64_t min;
   std::int64_t max;
   std::string_view documentation;
 };
 [[nodiscard]] std::span<const ConsumerGroupKey> group_keys();
 // Returns the value of wire::kMutedSetting in the settings of a consumer group.
-[[nodiscard]] bool is_muted(const replica::Settings& of_group);
-[[nodiscard]] coord::ConsumerTimes consumer_times(const BrokerOptions& options,
-                                                  const replica::Catalog& catalog, std::string_view group);
-[[nodiscard]] Result<replica::Settings> change_group_settings(const BrokerOptions& options,
-                                                              const replica::Settings& before,
-                                                              const std::vector<ConfigChange>& changes,
-                                                              bool replaces_all);
+[[nodiscard]] bool is_muted(const Settings& of_group);
+// Returns `defaults`, overridden by the settings of a consumer group.
+[[nodiscard]] ConsumerTimes consumer_times(ConsumerTimes defaults, const Settings& of_group);
+[[nodiscard]] Result<Settings> change_group_settings(ConsumerTimes defaults, const Settings& before,
+                                                     const std::vector<ConfigChange>& changes,
+                                                     bool replaces_all);
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -16,9 +16,12 @@
 #include <vector>
 
 #include "esc/base/result.h"
-#include "esc/replica/catalog_command.h"
+#include "esc/catalog/command.h"
 
-namespace esc::replica {
+namespace esc::catalog {
+
+// The Raft group that replicates the catalog.
+inline constexpr RaftGroupId kCatalogGroup{0};
 
 // Describes which parts of the catalog a command changed.
 struct CatalogChange {
@@ -55,6 +58,8 @@ class Catalog {
   [[nodiscard]] const std::vector<LeaderPreference>& leader_preferences() const {
     return leader_preferences_;
   }
+  // Returns null unless an administrator has set the Raft group's leader preference.
+  [[nodiscard]] const LeaderPreference* leader_preference(RaftGroupId group) const;
   [[nodiscard]] const RaftGroupCount& groups() const { return groups_; }
   [[nodiscard]] const std::map<std::string, User, std::less<>>& users() const { return users_; }
   // Returns null if the user does not exist.
@@ -77,20 +82,20 @@ class Catalog {
   [[nodiscard]] std::size_t partition_count() const { return partition_count_; }
 
  private:
-  CatalogChange apply_change(CreateTopic command);
-  CatalogChange apply_change(const DeleteTopic& command);
-  CatalogChange apply_change(const AddPartitions& command);
-  CatalogChange apply_change(SetOverrides command);
-  CatalogChange apply_change(SetNodes command);
-  CatalogChange apply_change(SetLeaderPreference command);
-  CatalogChange apply_change(SetSettings command);
-  CatalogChange apply_change(const SetRaftGroupCount& command);
-  CatalogChange apply_change(SetUser command);
-  CatalogChange apply_change(const DeleteUser& command);
-  CatalogChange apply_change(ChangeAcls command);
-  CatalogChange apply_change(SetQuota command);
-  CatalogChange apply_change(SetUserOfLevel4 command);
-  CatalogChange apply_change(SetLogouts command);
+  CatalogChange apply_change(command::CreateTopic command);
+  CatalogChange apply_change(const command::DeleteTopic& command);
+  CatalogChange apply_change(const command::AddPartitions& command);
+  CatalogChange apply_change(command::SetOverrides command);
+  CatalogChange apply_change(command::SetNodes command);
+  CatalogChange apply_change(command::SetLeaderPreference command);
+  CatalogChange apply_change(command::SetSettings command);
+  CatalogChange apply_change(const command::SetRaftGroupCount& command);
+  CatalogChange apply_change(command::SetUser command);
+  CatalogChange apply_change(const command::DeleteUser& command);
+  CatalogChange apply_change(command::ChangeAcls command);
+  CatalogChange apply_change(command::SetQuota command);
+  CatalogChange apply_change(command::SetUserOfLevel4 command);
+  CatalogChange apply_change(command::SetLogouts command);
   // Returns the topic, or null if it was deleted.
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
@@ -113,4 +118,4 @@ class Catalog {
   std::size_t partition_count_ = 0;
 };
 
-}  // namespace esc::replica
+}  // namespace esc::catalog

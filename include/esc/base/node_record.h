@@ -8,7 +8,7 @@
 
 #include "esc/base/ids.h"
 
-namespace esc::replica {
+namespace esc {
 
 struct NodeRecord {
   NodeId node{};
@@ -45,4 +45,4 @@ struct NodeList {
   }
 };
 
-}  // namespace esc::replica
+}  // namespace esc

@@ -1,17 +1,16 @@
-#include "user_change.h"
+#include "esc/catalog/user_change.h"
 
 #include <algorithm>
 #include <optional>
 #include <set>
 
-namespace esc::broker {
+namespace esc::catalog {
 namespace {
 
 // Returns true if esctl derived all the user's credentials from one password. Below feature level 4, only the
 // salt length shows this. Java and librdkafka use longer salts.
-bool has_one_password(const replica::User& user) {
-  if (user.origin != replica::CredentialOrigin::unrecorded)
-    return user.origin == replica::CredentialOrigin::one_password;
+bool has_one_password(const User& user) {
+  if (user.origin != CredentialOrigin::unrecorded) return user.origin == CredentialOrigin::one_password;
   return user.credentials.size() > 1 &&
          std::ranges::all_of(user.credentials, [](const auth::Credential& each) {
            return each.salt.size() == auth::kSaltBytes && each.iterations == auth::kIterationsMin;
@@ -20,14 +19,14 @@ bool has_one_password(const replica::User& user) {
 
 }  // namespace
 
-bool is_administrator(const BrokerOptions& options, const replica::User& user) {
+bool is_administrator(const NodeOptions& options, const User& user) {
   return user.administrator ||
          std::ranges::any_of(options.administrator_groups, [&](const std::string& group) {
            return std::ranges::binary_search(user.groups, group);
          });
 }
 
-replica::User changed_user(replica::User user, const ChangeUser& admin_request) {
+User changed_user(User user, const ChangeUser& admin_request) {
   if (admin_request.administrator != FlagChange::as_it_is)
     user.administrator = admin_request.administrator == FlagChange::yes;
   if (admin_request.locked != FlagChange::as_it_is) user.locked = admin_request.locked == FlagChange::yes;
@@ -63,13 +62,13 @@ replica::User changed_user(replica::User user, const ChangeUser& admin_request) 
 }
 
 // Kafka's API sets one credential of a user per request, so several at once come from esctl.
-replica::CredentialOrigin origin_after(const replica::User& before, const ChangeUser& admin_request) {
+CredentialOrigin origin_after(const User& before, const ChangeUser& admin_request) {
   const bool one_password =
       admin_request.credentials.empty() ? has_one_password(before) : admin_request.credentials.size() > 1;
-  return one_password ? replica::CredentialOrigin::one_password : replica::CredentialOrigin::separate;
+  return one_password ? CredentialOrigin::one_password : CredentialOrigin::separate;
 }
 
-replica::Logouts with_logout(replica::Logouts logouts, WallMs session, WallMs now) {
+Logouts with_logout(Logouts logouts, WallMs session, WallMs now) {
   std::erase_if(logouts.sessions,
                 [&](WallMs each) { return each == session || each < now - kLogoutMarginMs; });
   if (logouts.sessions.size() >= kLogoutsMax) return {.generation = logouts.generation + 1};
@@ -77,4 +76,4 @@ replica::Logouts with_logout(replica::Logouts logouts, WallMs session, WallMs no
   return logouts;
 }
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -1,4 +1,4 @@
-#include "node_settings.h"
+#include "esc/catalog/node_settings.h"
 
 #include <algorithm>
 #include <array>
@@ -7,11 +7,11 @@
 #include "esc/base/quantity.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
-#include "esc/broker/setting_names.h"
+#include "esc/catalog/setting_names.h"
+#include "esc/catalog/topic_keys.h"
 #include "esc/wire/api/group_lag.h"
-#include "topic_keys.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 namespace {
 
 using Operation = ConfigChange::Operation;
@@ -27,13 +27,13 @@ constexpr std::array<std::string_view, 3> kAuthorizationModes = {"off", "observe
 constexpr std::array<std::string_view, 4> kLevels = {"debug", "info", "warn",
                                                      "error"};  // Indexed by obs::LogLevel.
 
-// `Access` is a captureless lambda from BrokerOptions& to the field.
+// `Access` is a captureless lambda from NodeOptions& to the field.
 template <class Access>
 constexpr NodeKey field(NodeKey key, Access) {
-  key.get = [](const BrokerOptions& options) {
-    return static_cast<std::int64_t>(Access{}(const_cast<BrokerOptions&>(options)));
+  key.get = [](const NodeOptions& options) {
+    return static_cast<std::int64_t>(Access{}(const_cast<NodeOptions&>(options)));
   };
-  key.set = [](BrokerOptions& options, std::int64_t value) {
+  key.set = [](NodeOptions& options, std::int64_t value) {
     auto& place = Access{}(options);
     place = static_cast<std::remove_reference_t<decltype(place)>>(value);
   };
@@ -46,14 +46,14 @@ constexpr std::array kNodeKeys = {
            .type = ConfigType::boolean,
            .words = kTruth,
            .documentation = "Whether a topic is created automatically when a client first requests it"},
-          [](BrokerOptions& options) -> auto& { return options.auto_create_topics; }),
+          [](NodeOptions& options) -> auto& { return options.auto_create_topics; }),
     NodeKey{.name = "connections.max.idle.ms",
             .file_key = "tuning.limits.connection_idle_ms",
             .type = ConfigType::int64,
             .min = -1,
             .max = kIdleMsMax,
-            .get = [](const BrokerOptions& options) { return options.connection_idle / kMillisecond; },
-            .set = [](BrokerOptions& options,
+            .get = [](const NodeOptions& options) { return options.connection_idle / kMillisecond; },
+            .set = [](NodeOptions& options,
                       std::int64_t value) { options.connection_idle = value * kMillisecond; },
             .documentation = "Idle connections are closed after this time; -1 disables the timeout"},
     field({.name = kCutOffKey,
@@ -63,44 +63,44 @@ constexpr std::array kNodeKeys = {
            .documentation =
                "How a node treats clients that need authentication or authorization after 5 seconds without "
                "contact with the controller. With serve, it uses users and ACLs that may be out of date"},
-          [](BrokerOptions& options) -> auto& { return options.serves_cut_off; }),
+          [](NodeOptions& options) -> auto& { return options.serves_cut_off; }),
     field({.name = kAuthorizationKey,
            .file_key = kAuthorizationKey,
            .type = ConfigType::string,
            .words = kAuthorizationModes,
            .documentation =
                "Whether ACLs are enforced. With observe, the node logs denials but allows the operations"},
-          [](BrokerOptions& options) -> auto& { return options.authorization; }),
+          [](NodeOptions& options) -> auto& { return options.authorization; }),
     field({.name = "log.level",
            .file_key = "log.level",
            .type = ConfigType::string,
            .words = kLevels,
            .documentation = "Lowest severity that the node writes to the server log"},
-          [](BrokerOptions& options) -> auto& { return options.log_level; }),
+          [](NodeOptions& options) -> auto& { return options.log_level; }),
     field({.name = "num.partitions",
            .file_key = "topics.default_partitions",
            .min = 1,
            .max = 10'000,
            .documentation = "Default number of partitions of a new topic"},
-          [](BrokerOptions& options) -> auto& { return options.default_partitions; }),
+          [](NodeOptions& options) -> auto& { return options.default_partitions; }),
     field({.name = kLatencyBudgetKey,
            .file_key = "node.latency_budget_us",
            .type = ConfigType::real,
            .documentation = "Time inside the node that 99 % of all its produce requests should not exceed; "
                             "it is only monitored, and 0 means no budget"},
-          [](BrokerOptions& options) -> auto& { return options.latency_budget; }),
+          [](NodeOptions& options) -> auto& { return options.latency_budget; }),
     field({.name = "tuning.limits.partitions_max",
            .file_key = "tuning.limits.partitions_max",
            .min = 1,
            .max = kCountMax,
            .documentation = "Maximum number of partitions in the cluster"},
-          [](BrokerOptions& options) -> auto& { return options.partitions_max; }),
+          [](NodeOptions& options) -> auto& { return options.partitions_max; }),
     field({.name = "tuning.limits.topics_max",
            .file_key = "tuning.limits.topics_max",
            .min = 1,
            .max = kCountMax,
            .documentation = "Maximum number of topics in the cluster"},
-          [](BrokerOptions& options) -> auto& { return options.topics_max; }),
+          [](NodeOptions& options) -> auto& { return options.topics_max; }),
 };
 static_assert(std::ranges::is_sorted(kNodeKeys, {}, &NodeKey::name));
 
@@ -145,10 +145,10 @@ constexpr std::array kTopicFileKeys = {
 };
 
 constexpr std::array kGroupKeys = {
-    ConsumerGroupKey{"consumer.heartbeat.interval.ms", &coord::ConsumerTimes::heartbeat_interval_ms, 100,
-                     60'000, "Heartbeat interval of members that use group.protocol=consumer"},
-    ConsumerGroupKey{"consumer.session.timeout.ms", &coord::ConsumerTimes::session_timeout_ms, 1'000,
-                     1'800'000, "Session timeout of members that use group.protocol=consumer"},
+    ConsumerGroupKey{"consumer.heartbeat.interval.ms", &ConsumerTimes::heartbeat_interval_ms, 100, 60'000,
+                     "Heartbeat interval of members that use group.protocol=consumer"},
+    ConsumerGroupKey{"consumer.session.timeout.ms", &ConsumerTimes::session_timeout_ms, 1'000, 1'800'000,
+                     "Session timeout of members that use group.protocol=consumer"},
 };
 
 template <class Keys>
@@ -177,7 +177,7 @@ std::string whole_number(std::int64_t min, std::int64_t max) {
   return "a whole number from " + std::to_string(min) + " to " + std::to_string(max);
 }
 
-Status set(const NodeKey& key, BrokerOptions& options, std::string_view value) {
+Status set(const NodeKey& key, NodeOptions& options, std::string_view value) {
   if (key.name == kLatencyBudgetKey) {
     Status status = set_latency_budget(options.latency_budget, value);
     if (!status) status.error().message = std::string(key.name) + " = " + status.error().message;
@@ -199,13 +199,13 @@ Status set(const NodeKey& key, BrokerOptions& options, std::string_view value) {
 }
 
 // Sets a topic default. Error messages use its broker-level name.
-Status set_default(const TopicKey& key, BrokerOptions& options, std::string_view value) {
+Status set_default(const TopicKey& key, NodeOptions& options, std::string_view value) {
   TopicKey named = key;
   named.name = key.node_name;
   return set(named, options.topic_defaults, value);
 }
 
-std::unexpected<Error> reject_key(const BrokerOptions& options, std::string_view name) {
+std::unexpected<Error> reject_key(const NodeOptions& options, std::string_view name) {
   const auto elsewhere = std::ranges::find(kElsewhere, name, &Elsewhere::kafka);
   const std::string_view file_key = elsewhere == kElsewhere.end() ? name : elsewhere->here;
   const std::string said = shown(cut(standard_setting_name(name), kShownMax));
@@ -235,7 +235,7 @@ std::unexpected<Error> reject_key(const BrokerOptions& options, std::string_view
                                      (nearest.empty() ? "" : "; did you mean " + std::string(nearest) + "?"));
 }
 
-void put_setting(replica::Settings& settings, const std::string& name, std::optional<std::string> value) {
+void put_setting(Settings& settings, const std::string& name, std::optional<std::string> value) {
   std::erase_if(settings, [&](const auto& pair) { return pair.first == name; });
   if (value) settings.emplace_back(name, std::move(*value));
 }
@@ -250,8 +250,8 @@ bool is_throttle(std::string_view name) {
 }
 
 // Validates a change other than a removal, and returns the new value.
-Result<std::string> changed_node_value(const BrokerOptions& of_file, BrokerOptions& options,
-                                       const replica::Settings& before, const ConfigChange& change) {
+Result<std::string> changed_node_value(const NodeOptions& of_file, NodeOptions& options,
+                                       const Settings& before, const ConfigChange& change) {
   if (const NodeKey* const key = find_key(kNodeKeys, change.key)) {
     if (change.operation != Operation::set) return std::unexpected(no_list(change).error());
     std::string value(trimmed(change.value));
@@ -275,18 +275,9 @@ Result<std::string> changed_node_value(const BrokerOptions& of_file, BrokerOptio
   return value;
 }
 
-coord::ConsumerTimes with_own(const BrokerOptions& options, const replica::Settings& settings) {
-  coord::ConsumerTimes times = options.groups_options.consumer_times;
-  for (const auto& [name, value] : settings) {
-    if (const ConsumerGroupKey* const key = find_key(kGroupKeys, name))
-      times.*key->field = static_cast<std::int32_t>(parse_integer(value).value_or(times.*key->field));
-  }
-  return times;
-}
-
 }  // namespace
 
-Status check_against_file(const BrokerOptions& of_file, std::string_view name, std::string_view value) {
+Status check_against_file(const NodeOptions& of_file, std::string_view name, std::string_view value) {
   if (name != kAuthorizationKey) return {};
   const NodeKey& key = *find_key(kNodeKeys, name);
   const auto wanted = parse(key, trimmed(value));
@@ -305,7 +296,7 @@ std::span<const std::string_view> throttle_keys() {
   return kThrottles;
 }
 
-std::string value_of(const NodeKey& key, const BrokerOptions& options) {
+std::string value_of(const NodeKey& key, const NodeOptions& options) {
   const std::int64_t value = key.get(options);
   if (key.name == kLatencyBudgetKey) return format_milliseconds(value / kMicrosecond);
   return key.words.empty() ? std::to_string(value) : std::string(key.words[static_cast<std::size_t>(value)]);
@@ -327,11 +318,19 @@ std::string file_value_of(std::string_view setting, std::string_view value) {
                                       : std::string(value);
 }
 
-replica::SettingsOwner settings_owner(NodeId node) {
+SettingsOwner settings_owner(NodeId node) {
   return {.type = kResourceBroker, .name = std::to_string(node.value())};
 }
 
-void take_settings(const BrokerOptions& of_file, const replica::Catalog& catalog, BrokerOptions& options) {
+Settings settings_of_node(const Catalog& catalog, NodeId node) {
+  Settings settings;
+  for (const auto& owner : {settings_of_all_nodes(), settings_owner(node)}) {
+    for (const auto& [name, value] : catalog.settings_of(owner)) put_setting(settings, name, value);
+  }
+  return settings;
+}
+
+void take_settings(const NodeOptions& of_file, const Catalog& catalog, NodeOptions& options) {
   for (const NodeKey& key : kNodeKeys) key.set(options, key.get(of_file));
   options.topic_defaults = of_file.topic_defaults;
   for (const auto& owner : {settings_of_all_nodes(), settings_owner(of_file.node)}) {
@@ -347,35 +346,11 @@ void take_settings(const BrokerOptions& of_file, const replica::Catalog& catalog
   options.authorization = std::max(options.authorization, of_file.authorization);
 }
 
-void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const replica::Catalog& catalog,
-                  replica::Settings& told) {
-  replica::Settings now;
-  for (const auto& owner : {settings_of_all_nodes(), settings_owner(of_file.node)}) {
-    for (const auto& [name, value] : catalog.settings_of(owner)) put_setting(now, name, value);
-  }
-  for (const auto& [name, value] : now) {
-    if (std::ranges::find(told, std::pair(name, value)) != told.end()) continue;
-    if (const Status status = check_against_file(of_file, name, value); !status) {
-      log.info("setting_overridden", {{"name", std::string_view(name)},
-                                      {"value", std::string_view(value)},
-                                      {"cause", std::string_view(status.error().message)}});
-      continue;
-    }
-    log.info("setting_holds",
-             {{"name", std::string_view(name)},
-              {"value", std::string_view(value)},
-              {"in_file", of_file.of_file(file_key_of(name))},
-              {"cause",
-               "a dynamic setting overrides the configuration file; use esctl config to show or remove it"}});
-  }
-  told = std::move(now);
-}
-
-Result<replica::Settings> change_node_settings(const BrokerOptions& of_file, const replica::Settings& before,
-                                               const std::vector<ConfigChange>& changes, bool replaces_all) {
-  replica::Settings after = before;
+Result<Settings> change_node_settings(const NodeOptions& of_file, const Settings& before,
+                                      const std::vector<ConfigChange>& changes, bool replaces_all) {
+  Settings after = before;
   if (replaces_all) std::erase_if(after, [](const auto& setting) { return !is_about_access(setting.first); });
-  BrokerOptions checked = of_file;
+  NodeOptions checked = of_file;
   for (const ConfigChange& change : changes) {
     std::optional<std::string> value;
     if (change.operation != Operation::remove) {
@@ -397,19 +372,23 @@ std::span<const ConsumerGroupKey> group_keys() {
   return kGroupKeys;
 }
 
-bool is_muted(const replica::Settings& of_group) {
+bool is_muted(const Settings& of_group) {
   const std::string* const value = find_setting(of_group, wire::kMutedSetting);
   return value != nullptr && *value == "true";
 }
 
-coord::ConsumerTimes consumer_times(const BrokerOptions& options, const replica::Catalog& catalog,
-                                    std::string_view group) {
-  return with_own(options, catalog.settings_of({.type = kResourceGroup, .name = std::string(group)}));
+ConsumerTimes consumer_times(ConsumerTimes defaults, const Settings& of_group) {
+  ConsumerTimes times = defaults;
+  for (const auto& [name, value] : of_group) {
+    if (const ConsumerGroupKey* const key = find_key(kGroupKeys, name))
+      times.*key->field = static_cast<std::int32_t>(parse_integer(value).value_or(times.*key->field));
+  }
+  return times;
 }
 
-Result<replica::Settings> change_group_settings(const BrokerOptions& options, const replica::Settings& before,
-                                                const std::vector<ConfigChange>& changes, bool replaces_all) {
-  replica::Settings after = replaces_all ? replica::Settings() : before;
+Result<Settings> change_group_settings(ConsumerTimes defaults, const Settings& before,
+                                       const std::vector<ConfigChange>& changes, bool replaces_all) {
+  Settings after = replaces_all ? Settings() : before;
   for (const ConfigChange& change : changes) {
     const ConsumerGroupKey* const key = find_key(kGroupKeys, change.key);
     if (key == nullptr && change.key != wire::kMutedSetting) {
@@ -432,7 +411,7 @@ Result<replica::Settings> change_group_settings(const BrokerOptions& options, co
     }
     put_setting(after, change.key, std::move(value));
   }
-  const coord::ConsumerTimes settings = with_own(options, after);
+  const ConsumerTimes settings = consumer_times(defaults, after);
   if (settings.heartbeat_interval_ms < settings.session_timeout_ms) return after;
   return fail(Errc::invalid_argument,
               "consumer.heartbeat.interval.ms = " + std::to_string(settings.heartbeat_interval_ms) +
@@ -440,4 +419,4 @@ Result<replica::Settings> change_group_settings(const BrokerOptions& options, co
                   std::to_string(settings.session_timeout_ms) + "; you can change both in one request");
 }
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -1,5 +1,5 @@
 // The effective settings of a topic, and functions that compute, change and describe them. An override is a
-// key that is set on the topic itself. The table of keys is in src/broker/settings/topic_keys.cpp.
+// key that is set on the topic itself. The table of keys is in src/catalog/topic_keys.cpp.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +12,10 @@
 
 #include "esc/base/result.h"
 #include "esc/base/units.h"
-#include "esc/replica/partition.h"
 #include "esc/wire/compression.h"
 #include "esc/wire/event_id.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 
 struct TopicSettings {
   std::int64_t retention_ms = 604'800'000;  // -1 for no limit
@@ -59,13 +58,6 @@ struct TopicSettings {
 
   friend bool operator==(const TopicSettings&, const TopicSettings&) = default;
 };
-
-// Passes the retention, timestamp and compaction settings to a partition.
-void apply_to(const TopicSettings& settings, replica::Partition& partition);
-
-// Returns the size and age at which segments roll. These values are replicated through the partition's Raft
-// log, so that all replicas roll at the same offsets.
-[[nodiscard]] replica::RollRules roll_rules(const TopicSettings& settings);
 
 // Returns the settings for recompressing a batch that uses `codec`, or nullopt to store the batch as it is.
 [[nodiscard]] std::optional<wire::CompressionSettings> compression_of(const TopicSettings& settings,
@@ -132,4 +124,4 @@ struct ConfigDescription {
 // characters from [a-zA-Z0-9._-] and is not "." or "..".
 [[nodiscard]] const char* topic_name_problem(std::string_view name);
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace esc::broker {
+namespace esc::catalog {
 
 struct TopicKeyHelp {
   std::string_view name{};
@@ -28,4 +28,4 @@ struct TopicKeyHelp {
 // Returns all topic settings by category, the most commonly used first.
 [[nodiscard]] std::vector<TopicKeyHelp> topic_key_help();
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 
-namespace esc::broker {
+namespace esc::catalog {
 
 // The highest number to which a running cluster can grow. Each Raft group uses disk space and memory on
 // every node.
@@ -20,4 +20,4 @@ inline constexpr std::uint32_t kRaftGroupsRecommendedMax = 12;
   return wanted <= bootstrapped ? bootstrapped : (wanted + nodes - 1) / nodes * nodes;
 }
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace esc::broker {
+namespace esc::catalog {
 
 // Returns the file's key for a dynamic setting, such as "topics.default_partitions" for "num.partitions".
 // Returns an empty string if there is none.
@@ -12,4 +12,4 @@ namespace esc::broker {
 // Converts the value of a dynamic setting to the unit of the file's key.
 [[nodiscard]] std::string file_value_of(std::string_view setting, std::string_view value);
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

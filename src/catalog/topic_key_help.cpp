@@ -1,8 +1,8 @@
-#include "esc/broker/topic_key_help.h"
+#include "esc/catalog/topic_key_help.h"
 
-#include "topic_keys.h"
+#include "esc/catalog/topic_keys.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 namespace {
 
 constexpr std::string_view kLargestInt64 = "9223372036854775807";
@@ -91,4 +91,4 @@ std::vector<TopicKeyHelp> topic_key_help() {
   return all;
 }
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -1,4 +1,4 @@
-#include "admin_validation.h"
+#include "esc/catalog/validation.h"
 
 #include <algorithm>
 #include <cstring>
@@ -7,16 +7,17 @@
 #include <optional>
 #include <set>
 
-#include "../settings/node_settings.h"
-#include "../settings/quota_keys.h"
-#include "../settings/topic_keys.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
-#include "esc/flight/report.h"
+#include "esc/catalog/node_settings.h"
+#include "esc/catalog/placement.h"
+#include "esc/catalog/quota_keys.h"
+#include "esc/catalog/raft_group_sizing.h"
+#include "esc/catalog/topic_keys.h"
+#include "esc/catalog/user_change.h"
 #include "esc/wire/api/group_lag.h"
-#include "user_change.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 namespace {
 
 // Extra capacity, so that internal topics such as __esctl_canary can be created at the limits.
@@ -25,14 +26,14 @@ constexpr std::size_t kInternalPartitions = 1000;
 
 // Assigns each new partition to the Raft group with the fewest partitions of this topic. Ties are broken
 // round-robin.
-std::vector<replica::PartitionAssignment> assign(const CoreContext& context, const replica::Catalog& master,
-                                                 const std::vector<replica::PartitionAssignment>& existing,
-                                                 std::int32_t count) {
-  const std::vector<RaftGroupId> groups = groups_in_use(context);
+std::vector<PartitionAssignment> assign(const ValidationContext& context, const Catalog& master,
+                                        const std::vector<PartitionAssignment>& existing,
+                                        std::int32_t count) {
+  const std::vector<RaftGroupId>& groups = context.groups_in_use;
   std::vector<std::int64_t> dealt;
   for (const RaftGroupId group : groups)
-    dealt.push_back(std::ranges::count(existing, group, &replica::PartitionAssignment::group));
-  std::vector<replica::PartitionAssignment> assignments;
+    dealt.push_back(std::ranges::count(existing, group, &PartitionAssignment::group));
+  std::vector<PartitionAssignment> assignments;
   PartitionId id = master.next_partition_id();
   for (std::int32_t i = 0; i < count; ++i, ++id) {
     std::size_t chosen = id.value() % groups.size();
@@ -46,25 +47,22 @@ std::vector<replica::PartitionAssignment> assign(const CoreContext& context, con
   return assignments;
 }
 
-using RejectByLimit = std::function<void(Limit, const std::string& subject)>;
-
 // Returns an error message if the additional topics and partitions would exceed a limit, or else an empty
 // string.
-std::string over_limits(const CoreContext& context, const replica::Catalog& master,
-                        const RejectByLimit& reject_by_limit, const std::string& name, std::size_t topics,
-                        std::size_t partitions) {
+std::string over_limits(const ValidationContext& context, const Catalog& master, const std::string& name,
+                        std::size_t topics, std::size_t partitions) {
   const bool internal = name.starts_with("__");
-  const std::size_t topics_max = context.options().topics_max + (internal ? kInternalTopics : 0);
-  const std::size_t partitions_max = context.options().partitions_max + (internal ? kInternalPartitions : 0);
+  const std::size_t topics_max = context.options.topics_max + (internal ? kInternalTopics : 0);
+  const std::size_t partitions_max = context.options.partitions_max + (internal ? kInternalPartitions : 0);
   if (master.topics().size() + topics > topics_max) {
-    reject_by_limit(Limit::topics, "topic " + name);
+    context.on_limit(Limit::topics, "topic " + name);
     return "the number of topics would exceed tuning.limits.topics_max (" +
-           std::to_string(context.options().topics_max) + "); delete topics or raise the limit";
+           std::to_string(context.options.topics_max) + "); delete topics or raise the limit";
   }
   if (master.partition_count() + partitions > partitions_max) {
-    reject_by_limit(Limit::partitions, "topic " + name);
+    context.on_limit(Limit::partitions, "topic " + name);
     return "the number of partitions would exceed tuning.limits.partitions_max (" +
-           std::to_string(context.options().partitions_max) + ", with " +
+           std::to_string(context.options.partitions_max) + ", with " +
            std::to_string(master.partition_count()) + " in use); delete topics or raise the limit";
   }
   return {};
@@ -72,7 +70,7 @@ std::string over_limits(const CoreContext& context, const replica::Catalog& mast
 
 // Returns the first topic whose name equals `name` when '.' and '_' are interchangeable from position `at`,
 // or null. The search follows only prefixes that exist.
-const std::string* colliding_topic(const replica::Catalog& master, std::string name, std::size_t at = 0) {
+const std::string* colliding_topic(const Catalog& master, std::string name, std::size_t at = 0) {
   const auto& topics = master.topics();
   at = name.find_first_of("._", at);
   if (at == std::string::npos) {
@@ -90,36 +88,36 @@ const std::string* colliding_topic(const replica::Catalog& master, std::string n
 }
 
 // Returns the topic defaults. Below feature level 2, a batch must fit into one WAL frame.
-TopicSettings defaults_now(const CoreContext& context) {
-  TopicSettings defaults = context.cluster().defaults();
-  if (context.cluster().level() < FeatureLevel(2))
+TopicSettings defaults_now(const ValidationContext& context) {
+  TopicSettings defaults = context.options.topic_defaults;
+  if (context.level < FeatureLevel(2))
     defaults.message_bytes_limit = std::max(TopicSettings().message_bytes_limit, defaults.max_message_bytes);
   return defaults;
 }
 
 // An older node would not count its requests, and could not remove the setting as the controller.
-Status check_budget_level(const CoreContext& context, const replica::Settings& settings) {
-  if (context.cluster().level() >= FeatureLevel(4) || !has_latency_budget(settings)) return {};
+Status check_budget_level(const ValidationContext& context, const Settings& settings) {
+  if (context.level >= FeatureLevel(4) || !has_latency_budget(settings)) return {};
   return fail(Errc::unsupported,
               std::string(kLatencyBudgetKey) +
                   " needs feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize");
 }
 
-Status check_topic_budget(const CoreContext& context, const replica::Catalog& master,
+Status check_topic_budget(const ValidationContext& context, const Catalog& master,
                           const TopicOverrides& before, const TopicOverrides& after) {
   if (has_latency_budget(before) || !has_latency_budget(after)) return {};
   const auto others = std::ranges::count_if(
       master.topics(), [](const auto& named) { return has_latency_budget(named.second.overrides); });
-  if (std::cmp_less(others, flight::kTopicBudgetsMax)) return check_budget_level(context, after);
-  return fail(Errc::too_large, "at most " + std::to_string(flight::kTopicBudgetsMax) + " topics can have " +
+  if (std::cmp_less(others, kTopicBudgetsMax)) return check_budget_level(context, after);
+  return fail(Errc::too_large, "at most " + std::to_string(kTopicBudgetsMax) + " topics can have " +
                                    std::string(kLatencyBudgetKey) +
                                    "; remove it from a topic that esctl cluster status lists, or set it for "
                                    "the nodes with esctl config set");
 }
 
 // Rejects compression.type below feature level 2, because an older node would not recompress batches.
-Status check_level(const CoreContext& context, const TopicOverrides& overrides) {
-  if (context.cluster().level() >= FeatureLevel(2) || !resolve({}, overrides).codec) return {};
+Status check_level(const ValidationContext& context, const TopicOverrides& overrides) {
+  if (context.level >= FeatureLevel(2) || !resolve({}, overrides).codec) return {};
   return fail(Errc::unsupported,
               "a compression.type other than producer needs feature level 2: upgrade all nodes, then run "
               "esctl cluster upgrade --finalize");
@@ -130,7 +128,7 @@ struct Rejected {
   std::string message;
 };
 // The result of validation. It holds nullopt if the request is valid but changes nothing.
-using Validated = std::expected<std::optional<replica::CatalogCommand>, Rejected>;
+using Validated = std::expected<std::optional<CatalogCommand>, Rejected>;
 
 std::unexpected<Rejected> rejected(wire::ErrorCode code, std::string message) {
   return std::unexpected(Rejected{code, std::move(message)});
@@ -141,10 +139,9 @@ std::unexpected<Rejected> no_such_topic(wire::ErrorCode code = wire::ErrorCode::
 }
 
 struct Validator {
-  CoreContext& context;
-  const replica::Catalog& master;
+  const ValidationContext& context;
+  const Catalog& master;
   AdminOutcome& outcome;  // receives the values that the request did not specify
-  const RejectByLimit& reject_by_limit;
 
   Validated operator()(const CreateTopic& admin_request) const;
   Validated operator()(const DeleteTopic& admin_request) const;
@@ -158,10 +155,14 @@ struct Validator {
   Validated operator()(const ChangeAcls& admin_request) const;
   Validated operator()(const ChangeQuota& admin_request) const;
   Validated operator()(const EndSession& admin_request) const;
+
+  [[nodiscard]] std::vector<NodeId> replicas(RaftGroupId group) const {
+    return replicas_of(master, nodes_of(master, context.options).nodes, group);
+  }
 };
 
-replica::TopicId new_topic_id(Prng& prng) {
-  replica::TopicId id{};
+TopicId new_topic_id(Prng& prng) {
+  TopicId id{};
   for (std::size_t i = 0; i < id.size(); i += 8) {
     const std::uint64_t random = prng.next();
     std::memcpy(id.data() + i, &random, sizeof random);
@@ -183,19 +184,19 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
                     "Topic '" + admin_request.topic + "' collides with existing topic: " + *other);
   }
   const std::int32_t count =
-      admin_request.partitions == -1 ? context.options().default_partitions : admin_request.partitions;
+      admin_request.partitions == -1 ? context.options.default_partitions : admin_request.partitions;
   if (count < 1)
     return rejected(wire::ErrorCode::invalid_partitions, "the number of partitions must be at least 1");
   // Every node stores every partition, which satisfies any smaller replication factor.
-  const auto nodes = static_cast<std::int16_t>(context.replication_factor());
+  const auto nodes = static_cast<std::int16_t>(replicas(context.groups_in_use.front()).size());
   if (admin_request.replication_factor != -1 &&
       (admin_request.replication_factor < 1 || admin_request.replication_factor > nodes)) {
     return rejected(wire::ErrorCode::invalid_replication_factor,
                     "this cluster has " + std::to_string(nodes) + (nodes == 1 ? " node" : " nodes") +
                         ", so use a replication factor of " + std::to_string(nodes));
   }
-  if (std::string over = over_limits(context, master, reject_by_limit, admin_request.topic, 1,
-                                     static_cast<std::size_t>(count));
+  if (std::string over =
+          over_limits(context, master, admin_request.topic, 1, static_cast<std::size_t>(count));
       !over.empty())
     return rejected(wire::ErrorCode::policy_violation, std::move(over));
   std::vector<ConfigChange> settings;
@@ -207,29 +208,29 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
   if (const Status status = check_topic_budget(context, master, {}, *overrides); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
   adopt_new_defaults(*overrides);
-  replica::Topic topic{.id = new_topic_id(context.env().prng),
-                       .name = admin_request.topic,
-                       .partitions = assign(context, master, {}, count),
-                       .overrides = *std::move(overrides)};
+  Topic topic{.id = new_topic_id(context.prng),
+              .name = admin_request.topic,
+              .partitions = assign(context, master, {}, count),
+              .overrides = *std::move(overrides)};
   outcome.id = topic.id;
   outcome.partitions = count;
-  return replica::CreateTopic{std::move(topic)};
+  return command::CreateTopic{std::move(topic)};
 }
 
 Validated Validator::operator()(const DeleteTopic& admin_request) const {
   const bool by_id = admin_request.topic.empty();
-  const replica::Topic* topic =
+  const Topic* topic =
       by_id ? master.find(admin_request.id) : master.find(std::string_view(admin_request.topic));
   if (topic == nullptr)
     return no_such_topic(by_id ? wire::ErrorCode::unknown_topic_id
                                : wire::ErrorCode::unknown_topic_or_partition);
   outcome.id = topic->id;
   if (by_id) outcome.topic = topic->name;
-  return replica::DeleteTopic{topic->id};
+  return command::DeleteTopic{topic->id};
 }
 
 Validated Validator::operator()(const AddPartitions& admin_request) const {
-  const replica::Topic* topic = master.find(std::string_view(admin_request.topic));
+  const Topic* topic = master.find(std::string_view(admin_request.topic));
   if (topic == nullptr) return no_such_topic();
   const auto existing = static_cast<std::int32_t>(topic->partitions.size());
   if (admin_request.total <= existing) {
@@ -238,15 +239,15 @@ Validated Validator::operator()(const AddPartitions& admin_request) const {
                         " partitions; the new total must be larger (partitions cannot be removed)");
   }
   const std::int32_t added = admin_request.total - existing;
-  if (std::string over = over_limits(context, master, reject_by_limit, admin_request.topic, 0,
-                                     static_cast<std::size_t>(added));
+  if (std::string over =
+          over_limits(context, master, admin_request.topic, 0, static_cast<std::size_t>(added));
       !over.empty())
     return rejected(wire::ErrorCode::policy_violation, std::move(over));
-  return replica::AddPartitions{topic->id, assign(context, master, topic->partitions, added)};
+  return command::AddPartitions{topic->id, assign(context, master, topic->partitions, added)};
 }
 
 Validated Validator::operator()(const ConfigureTopic& admin_request) const {
-  const replica::Topic* topic = master.find(std::string_view(admin_request.topic));
+  const Topic* topic = master.find(std::string_view(admin_request.topic));
   if (topic == nullptr) return no_such_topic();
   auto changed = change_overrides(defaults_now(context), topic->overrides, admin_request.wanted.changes,
                                   admin_request.wanted.replaces_all);
@@ -255,24 +256,23 @@ Validated Validator::operator()(const ConfigureTopic& admin_request) const {
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
   if (const Status status = check_topic_budget(context, master, topic->overrides, *changed); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
-  return replica::SetOverrides{topic->id, *std::move(changed)};
+  return command::SetOverrides{topic->id, *std::move(changed)};
 }
 
 // Returns an error message if this change of an authorization setting is invalid, or else an empty string.
-std::string access_problem(const CoreContext& context, const replica::Catalog& master,
-                           const replica::SettingsOwner& owner, std::string_view key,
-                           const std::string* wanted) {
+std::string access_problem(const ValidationContext& context, const Catalog& master,
+                           const SettingsOwner& owner, std::string_view key, const std::string* wanted) {
   const std::string name(standard_setting_name(key));
   if (!owner.name.empty()) return name + " is a cluster-wide setting; change it without specifying a node";
-  if (context.cluster().level() < FeatureLevel(3)) {
+  if (context.level < FeatureLevel(3)) {
     return name + " needs feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize";
   }
-  const BrokerOptions& options = context.options();
+  const NodeOptions& options = context.options;
   const auto may_authenticate = [&options](const auto& named) {
-    const replica::User& user = named.second;
+    const User& user = named.second;
     return is_administrator(options, user) && !user.locked && !user.credentials.empty();
   };
-  if (key == kAuthorizationKey && wanted != nullptr && *wanted == "on" && !options.token_may_administer() &&
+  if (key == kAuthorizationKey && wanted != nullptr && *wanted == "on" && !context.token_may_administer &&
       std::ranges::none_of(master.users(), may_authenticate)) {
     return "no user would be able to manage ACLs; create an administrator first with esctl user create NAME "
            "--administrator";
@@ -283,25 +283,26 @@ std::string access_problem(const CoreContext& context, const replica::Catalog& m
 Validated Validator::operator()(const ConfigureOwner& admin_request) const {
   const auto& [owner, wanted] = admin_request;
   const bool of_group = owner.type == kResourceGroup;
-  const replica::Settings& before = master.settings_of(owner);
-  const bool known = of_group || owner.name.empty() ||
-                     std::ranges::any_of(context.cluster().nodes(), [&](const NodeView& node) {
-                       return std::to_string(node.record.node.value()) == owner.name;
-                     });
+  const Settings& before = master.settings_of(owner);
+  const bool known =
+      of_group || owner.name.empty() ||
+      std::ranges::any_of(nodes_of(master, context.options).nodes, [&](const NodeRecord& node) {
+        return std::to_string(node.node.value()) == owner.name;
+      });
   if (!known) return rejected(wire::ErrorCode::invalid_request, "there is no node " + shown(owner.name));
   if (before.empty() && master.settings().size() >= kSettingsOwnersMax) {
-    reject_by_limit(Limit::settings, (of_group ? "consumer group " : "node ") + owner.name);
+    context.on_limit(Limit::settings, (of_group ? "consumer group " : "node ") + owner.name);
     return rejected(wire::ErrorCode::policy_violation,
                     "at most " + std::to_string(kSettingsOwnersMax) +
                         " consumer groups and nodes can have dynamic settings; remove unused settings");
   }
   auto changed =
-      of_group ? change_group_settings(context.options(), before, wanted.changes, wanted.replaces_all)
-               : change_node_settings(context.file_options(), before, wanted.changes, wanted.replaces_all);
+      of_group ? change_group_settings(context.consumer_times, before, wanted.changes, wanted.replaces_all)
+               : change_node_settings(context.file_options, before, wanted.changes, wanted.replaces_all);
   if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
   if (const Status status = check_budget_level(context, *changed); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
-  if (find_setting(*changed, wire::kMutedSetting) != nullptr && context.cluster().level() < FeatureLevel(4)) {
+  if (find_setting(*changed, wire::kMutedSetting) != nullptr && context.level < FeatureLevel(4)) {
     return rejected(wire::ErrorCode::invalid_config,
                     "muting a consumer group needs feature level 4: upgrade all nodes, then run esctl "
                     "cluster upgrade --finalize");
@@ -313,29 +314,28 @@ Validated Validator::operator()(const ConfigureOwner& admin_request) const {
     if (std::string problem = access_problem(context, master, owner, key, now); !problem.empty())
       return rejected(wire::ErrorCode::invalid_config, std::move(problem));
   }
-  return replica::SetSettings{owner, *std::move(changed)};
+  return command::SetSettings{owner, *std::move(changed)};
 }
 
 Validated Validator::operator()(const ChooseLeader& admin_request) const {
-  const replica::Topic* const topic = master.find(std::string_view(admin_request.topic));
+  const Topic* const topic = master.find(std::string_view(admin_request.topic));
   if (topic == nullptr || admin_request.partition < 0 ||
       static_cast<std::size_t>(admin_request.partition) >= topic->partitions.size())
     return rejected(wire::ErrorCode::unknown_topic_or_partition, {});
-  replica::LeaderPreference wanted{
-      .group = topic->partitions[static_cast<std::size_t>(admin_request.partition)].group,
-      .nodes = admin_request.nodes};
-  if (wanted.nodes == context.cluster().replicas(wanted.group)) return {};
-  if (context.cluster().level() < FeatureLevel(2)) {
+  LeaderPreference wanted{.group = topic->partitions[static_cast<std::size_t>(admin_request.partition)].group,
+                          .nodes = admin_request.nodes};
+  if (wanted.nodes == replicas(wanted.group)) return {};
+  if (context.level < FeatureLevel(2)) {
     return rejected(wire::ErrorCode::policy_violation,
                     "setting a preferred leader needs feature level 2: upgrade all nodes, then run esctl "
                     "cluster upgrade --finalize");
   }
-  return replica::SetLeaderPreference{std::move(wanted)};
+  return command::SetLeaderPreference{std::move(wanted)};
 }
 
 // The count can only increase, because partitions and consumer groups cannot move between Raft groups.
 Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const {
-  const replica::RaftGroupCount now = group_count(master, context.options());
+  const RaftGroupCount now = group_count(master, context.options);
   const auto wanted = static_cast<std::uint32_t>(std::max(admin_request.groups, 0));
   if (wanted == now.groups) return {};
   const auto reject = [](std::string message) {
@@ -345,7 +345,7 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
     return reject("the number of Raft groups cannot be reduced (now " + std::to_string(now.groups) +
                   "), because partitions and consumer groups cannot move between Raft groups");
   }
-  if (context.cluster().level() < FeatureLevel(2)) {
+  if (context.level < FeatureLevel(2)) {
     return reject(
         "adding Raft groups needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "
         "--finalize");
@@ -354,7 +354,7 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
     return reject("a cluster can have " + std::to_string(kRaftGroupsMax) +
                   " Raft groups at most; one or two per data core of the smallest node are enough");
   }
-  return replica::SetRaftGroupCount{{.groups = wanted, .later = now.later + wanted - now.groups}};
+  return command::SetRaftGroupCount{{.groups = wanted, .later = now.later + wanted - now.groups}};
 }
 
 std::unexpected<Rejected> no_such_user(const std::string& name) {
@@ -363,13 +363,13 @@ std::unexpected<Rejected> no_such_user(const std::string& name) {
 
 Validated Validator::operator()(const ChangeUser& admin_request) const {
   using Existing = ChangeUser::Existing;
-  const replica::User* const found = master.find_user(admin_request.name);
+  const User* const found = master.find_user(admin_request.name);
   if (found == nullptr) {
     if (admin_request.existing == Existing::required) return no_such_user(admin_request.name);
     if (std::string problem = auth::user_name_problem(admin_request.name); !problem.empty())
       return rejected(wire::ErrorCode::unacceptable_credential, std::move(problem));
     if (master.users().size() >= kUsersMax) {
-      reject_by_limit(Limit::users, "user " + admin_request.name);
+      context.on_limit(Limit::users, "user " + admin_request.name);
       return rejected(wire::ErrorCode::policy_violation, "the cluster has reached the limit of " +
                                                              std::to_string(kUsersMax) +
                                                              " users; delete unused users");
@@ -378,7 +378,7 @@ Validated Validator::operator()(const ChangeUser& admin_request) const {
     return rejected(wire::ErrorCode::duplicate_resource,
                     "user " + shown(admin_request.name) + " already exists");
   }
-  const replica::User before = found != nullptr ? *found : replica::User{.name = admin_request.name};
+  const User before = found != nullptr ? *found : User{.name = admin_request.name};
   for (const auth::Hash hash : admin_request.removed) {
     const auto credential = std::ranges::find(before.credentials, hash, &auth::Credential::hash);
     if (credential != before.credentials.end()) continue;
@@ -395,20 +395,20 @@ Validated Validator::operator()(const ChangeUser& admin_request) const {
           wire::ErrorCode::unacceptable_credential,
           "the old password can stay valid only if the new one uses the same salt and iteration count");
   }
-  replica::User user = changed_user(before, admin_request);
+  User user = changed_user(before, admin_request);
   if (user.groups.size() > auth::kGroupsOfUserMax)
     return rejected(wire::ErrorCode::policy_violation, std::string(kTooManyGroups));
   if (found != nullptr && user == before) return {};
   // If the request changes user groups, the node that received it has already seen feature level 4.
-  if (context.cluster().level() < kLevelOfCredentialOrigins && !admin_request.changes_groups())
-    return replica::SetUser{std::move(user)};
+  if (context.level < kLevelOfCredentialOrigins && !admin_request.changes_groups())
+    return command::SetUser{std::move(user)};
   user.origin = origin_after(before, admin_request);
-  return replica::SetUserOfLevel4{std::move(user)};
+  return command::SetUserOfLevel4{std::move(user)};
 }
 
 Validated Validator::operator()(const EndSession& admin_request) const {
   if (!auth::user_name_problem(admin_request.user).empty()) return {};
-  const WallMs now = context.router().time();
+  const WallMs now = context.now;
   const WallMs expired_before = now - kLogoutMarginMs;
   const auto others = std::ranges::count_if(master.logouts(), [&](const auto& each) {
     return each.first != admin_request.user && !each.second.is_obsolete(expired_before);
@@ -416,21 +416,21 @@ Validated Validator::operator()(const EndSession& admin_request) const {
   if (std::cmp_greater_equal(others, kUsersWithLogoutsMax) && master.find_user(admin_request.user) == nullptr)
     return rejected(wire::ErrorCode::policy_violation,
                     "the cluster already stores the logouts of 20,000 users");
-  return replica::SetLogouts{admin_request.user,
+  return command::SetLogouts{admin_request.user,
                              with_logout(master.logouts_of(admin_request.user), admin_request.session, now),
                              expired_before};
 }
 
 Validated Validator::operator()(const RemoveUser& admin_request) const {
   if (master.find_user(admin_request.name) == nullptr) return no_such_user(admin_request.name);
-  return replica::DeleteUser{admin_request.name};
+  return command::DeleteUser{admin_request.name};
 }
 
 Validated Validator::operator()(const ChangeAcls& admin_request) const {
   const auto is_known = [this](const auth::Acl& acl) {
     return master.acls_of_principal(acl.principal).contains(acl);
   };
-  replica::ChangeAcls command;
+  command::ChangeAcls command;
   const std::set<auth::Acl> added(admin_request.added.begin(), admin_request.added.end());
   for (const auth::Acl& acl : std::set<auth::Acl>(admin_request.removed.begin(), admin_request.removed.end()))
     if (is_known(acl) && !added.contains(acl)) command.removed.push_back(acl);
@@ -439,12 +439,10 @@ Validated Validator::operator()(const ChangeAcls& admin_request) const {
       return rejected(wire::ErrorCode::invalid_request, status.error().message);
     if (!is_known(acl)) command.added.push_back(acl);
   }
-  if (context.options().injected_bug == InjectedBug::half_a_change && command.added.size() > 1)
-    command.added.resize(command.added.size() / 2);
   if (command.removed.empty() && command.added.empty()) return {};
   if (!command.added.empty() &&
       master.acl_count() - command.removed.size() + command.added.size() > kAclsMax) {
-    reject_by_limit(Limit::acls, "principal " + command.added.front().principal);
+    context.on_limit(Limit::acls, "principal " + command.added.front().principal);
     return rejected(wire::ErrorCode::policy_violation,
                     "a cluster can have at most " + std::to_string(kAclsMax) +
                         " ACLs; delete unused ACLs or combine them into prefixed ACLs");
@@ -459,7 +457,7 @@ Validated Validator::operator()(const ChangeQuota& admin_request) const {
   if (std::string problem = entity_problem(admin_request.entity); !problem.empty())
     return reject(std::move(problem));
   const auto known = master.quotas().find(admin_request.entity);
-  const replica::QuotaValues before = known == master.quotas().end() ? replica::QuotaValues() : known->second;
+  const QuotaValues before = known == master.quotas().end() ? QuotaValues() : known->second;
   std::map<std::string, double> values(before.begin(), before.end());
   for (const auto& [key, value, removed] : admin_request.changes) {
     if (removed) {
@@ -470,54 +468,50 @@ Validated Validator::operator()(const ChangeQuota& admin_request) const {
       return reject(std::move(problem));
     values.insert_or_assign(key, value);
   }
-  replica::QuotaValues wanted(values.begin(), values.end());
+  QuotaValues wanted(values.begin(), values.end());
   if (wanted == before) return {};
   if (before.empty() && master.quotas().size() >= kQuotasMax) {
-    reject_by_limit(Limit::quotas, "a new quota");
+    context.on_limit(Limit::quotas, "a new quota");
     return rejected(wire::ErrorCode::policy_violation,
                     "at most " + std::to_string(kQuotasMax) +
                         " entities can have quotas; remove unused quotas or use a default quota");
   }
-  return replica::SetQuota{admin_request.entity, std::move(wanted)};
+  return command::SetQuota{admin_request.entity, std::move(wanted)};
 }
 
-bool in_catalog(const replica::Catalog& master, const CreateTopic&, const AdminOutcome& outcome) {
+bool in_catalog(const Catalog& master, const CreateTopic&, const AdminOutcome& outcome) {
   return master.find(outcome.id) != nullptr;
 }
 
-bool in_catalog(const replica::Catalog& master, const DeleteTopic&, const AdminOutcome& outcome) {
+bool in_catalog(const Catalog& master, const DeleteTopic&, const AdminOutcome& outcome) {
   return master.find(outcome.id) == nullptr;
 }
 
-bool in_catalog(const replica::Catalog& master, const AddPartitions& admin_request, const AdminOutcome&) {
-  const replica::Topic* const topic = master.find(std::string_view(admin_request.topic));
+bool in_catalog(const Catalog& master, const AddPartitions& admin_request, const AdminOutcome&) {
+  const Topic* const topic = master.find(std::string_view(admin_request.topic));
   return topic != nullptr && topic->partitions.size() >= static_cast<std::size_t>(admin_request.total);
 }
 
-bool in_catalog(const replica::Catalog& master, const ChangeUser& admin_request, const AdminOutcome&) {
-  const replica::User* const user = master.find_user(admin_request.name);
+bool in_catalog(const Catalog& master, const ChangeUser& admin_request, const AdminOutcome&) {
+  const User* const user = master.find_user(admin_request.name);
   return user != nullptr && *user == changed_user(*user, admin_request);
 }
 
-bool in_catalog(const replica::Catalog& master, const RemoveUser& admin_request, const AdminOutcome&) {
+bool in_catalog(const Catalog& master, const RemoveUser& admin_request, const AdminOutcome&) {
   return master.find_user(admin_request.name) == nullptr;
 }
 
 }  // namespace
 
-std::optional<replica::CatalogCommand> validate_request(CoreContext& context, const replica::Catalog& master,
-                                                        CatalogRequest& admin_request, bool validate_only) {
-  const RejectByLimit reject_by_limit = [&](Limit limit, const std::string& subject) {
-    if (!validate_only) context.limits().reject(limit, subject);
-  };
-  auto validated =
-      std::visit(Validator{context, master, admin_request.outcome, reject_by_limit}, admin_request.asked);
+std::optional<CatalogCommand> validate_request(const ValidationContext& context, const Catalog& master,
+                                               CatalogRequest& admin_request) {
+  auto validated = std::visit(Validator{context, master, admin_request.outcome}, admin_request.asked);
   if (validated) return *std::move(validated);
   admin_request.reject(validated.error().code, std::move(validated.error().message));
   return {};
 }
 
-bool is_reflected_in_catalog(const replica::Catalog& master, const CatalogRequest& admin_request) {
+bool is_reflected_in_catalog(const Catalog& master, const CatalogRequest& admin_request) {
   return std::visit(
       [&]<class T>(const T& asked) {
         if constexpr (T::kRepeatable)
@@ -528,18 +522,4 @@ bool is_reflected_in_catalog(const replica::Catalog& master, const CatalogReques
       admin_request.asked);
 }
 
-std::vector<RaftGroupId> groups_in_use(const CoreContext& context) {
-  std::vector<RaftGroupId> groups;
-  for (std::uint32_t id = 0; id < context.options().groups; ++id) {
-    const bool begun = context.cluster().group(RaftGroupId(id)).last_leader != NodeId(0);
-    if (id < context.options().first_groups() || begun) groups.emplace_back(id);
-  }
-  return groups;
-}
-
-replica::RaftGroupCount group_count(const replica::Catalog& catalog, const BrokerOptions& options) {
-  if (catalog.groups().groups != 0) return catalog.groups();
-  return {.groups = options.groups, .later = options.later_groups};
-}
-
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -1,10 +1,8 @@
-#include "esc/broker/topic_settings.h"
+#include "esc/catalog/topic_settings.h"
 
 #include <gtest/gtest.h>
 
-#include "world.h"
-
-namespace esc::broker {
+namespace esc::catalog {
 namespace {
 
 TEST(TopicSettings, a_known_number_is_taken_over) {
@@ -57,35 +55,6 @@ TEST(TopicSettings, every_default_that_is_shown_can_be_set) {
   const auto before = describe(defaults);
   const auto after = describe(resolve(defaults, *overrides), *overrides);
   for (std::size_t i = 0; i < before.size(); ++i) EXPECT_EQ(after[i].value, before[i].value) << before[i].key;
-}
-
-TEST(TopicSettings, a_partition_does_what_its_topic_says) {
-  TopicSettings settings;
-  for (const auto& [key, value] :
-       {std::pair("retention.ms", "1001"), std::pair("retention.bytes", "1002"),
-        std::pair("delete.retention.ms", "1003"), std::pair("min.compaction.lag.ms", "1004"),
-        std::pair("max.compaction.lag.ms", "1005"), std::pair("min.cleanable.dirty.ratio", "0.25"),
-        std::pair("message.timestamp.type", "LogAppendTime"), std::pair("cleanup.policy", "compact,delete")})
-    ASSERT_TRUE(apply_override(settings, key, value)) << key;
-  test::World world(1);
-  world.lead();
-  ASSERT_EQ(world.create_topic("orders", 1), wire::ErrorCode::none);
-  replica::Partition& partition = *world.groups[1]->find(PartitionId(1));
-  apply_to(settings, partition);
-  EXPECT_EQ(partition.retention(), (replica::Retention{.ms = 1001, .bytes = 1002}));
-  EXPECT_TRUE(partition.log_append_time());
-  ASSERT_TRUE(partition.compaction());
-  EXPECT_EQ(partition.compaction()->delete_retention_ms, 1003);
-  EXPECT_EQ(partition.compaction()->min_lag_ms, 1004);
-  EXPECT_EQ(partition.compaction()->max_lag_ms, 1005);
-  EXPECT_EQ(partition.compaction()->dirty_permille, 250u);
-
-  ASSERT_TRUE(apply_override(settings, "cleanup.policy", "delete"));
-  apply_to(settings, partition);
-  EXPECT_FALSE(partition.compaction());
-  ASSERT_TRUE(apply_override(settings, "cleanup.policy", "compact"));
-  apply_to(settings, partition);
-  EXPECT_EQ(partition.retention(), replica::Retention{}) << "it is kept whole";
 }
 
 TEST(TopicSettings, messages_are_as_large_as_the_node_takes) {
@@ -170,22 +139,6 @@ TEST(TopicSettings, numbers_out_of_range_or_malformed_are_refused) {
   EXPECT_FALSE(apply_override(settings, "max.message.bytes", "100000000").has_value());
 }
 
-TEST(TopicSettings, a_compacted_topic_rolls_in_time_for_its_largest_lag) {
-  TopicSettings settings;
-  ASSERT_TRUE(apply_override(settings, "segment.ms", "60000"));
-  ASSERT_TRUE(apply_override(settings, "max.compaction.lag.ms", "5000"));
-  EXPECT_EQ(roll_rules(settings).ms, 60000);
-  ASSERT_TRUE(apply_override(settings, "cleanup.policy", "compact"));
-  EXPECT_EQ(roll_rules(settings).ms, 5000);
-  ASSERT_TRUE(apply_override(settings, "segment.ms", "2000"));
-  EXPECT_EQ(roll_rules(settings).ms, 2000);
-  for (const char* key : {"segment.ms", "max.compaction.lag.ms"}) {
-    EXPECT_FALSE(apply_override(settings, key, "999")) << key;
-    EXPECT_FALSE(apply_override(settings, key, "-1")) << key;
-    EXPECT_TRUE(apply_override(settings, key, "9223372036854775807")) << "Kafka's way to say never";
-  }
-}
-
 TEST(TopicSettings, lags_that_contradict_each_other_are_refused) {
   const TopicSettings defaults;
   const TopicOverrides before = {{"min.compaction.lag.ms", "5000"}};
@@ -217,4 +170,4 @@ TEST(TopicNames, follow_kafkas_rules) {
 }
 
 }  // namespace
-}  // namespace esc::broker
+}  // namespace esc::catalog

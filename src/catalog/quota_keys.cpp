@@ -1,4 +1,4 @@
-#include "quota_keys.h"
+#include "esc/catalog/quota_keys.h"
 
 #include <algorithm>
 #include <cmath>
@@ -6,7 +6,7 @@
 #include "esc/auth/acl.h"
 #include "esc/base/text.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 namespace {
 
 constexpr std::size_t kEntityBytesMax = 255;
@@ -19,8 +19,8 @@ bool is_whole(std::string_view key) {
 
 }  // namespace
 
-std::string entity_problem(const replica::QuotaEntity& entity) {
-  using Entity = replica::QuotaEntity;
+std::string entity_problem(const QuotaEntity& entity) {
+  using Entity = QuotaEntity;
   if (entity.named == 0) return "a quota must apply to a user, a client-id, both, or an ip";
   if ((entity.named & Entity::kAddress) != 0 && entity.named != Entity::kAddress)
     return "a quota cannot combine ip with user or client-id";
@@ -31,9 +31,9 @@ std::string entity_problem(const replica::QuotaEntity& entity) {
   return {};
 }
 
-std::string quota_problem(const replica::QuotaEntity& entity, std::string_view key, double value) {
+std::string quota_problem(const QuotaEntity& entity, std::string_view key, double value) {
   if (std::ranges::find(kQuotaKeys, key) == kQuotaKeys.end()) return "unknown quota " + shown(key);
-  const bool of_address = entity.named == replica::QuotaEntity::kAddress;
+  const bool of_address = entity.named == QuotaEntity::kAddress;
   if (of_address != (key == kOfAddresses)) {
     return std::string(key) + (of_address ? " is for users and client-ids, not for an ip"
                                           : " is for an ip, not for users and client-ids");
@@ -43,4 +43,4 @@ std::string quota_problem(const replica::QuotaEntity& entity, std::string_view k
   return {};
 }
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -1,8 +1,8 @@
-#include "esc/replica/catalog.h"
+#include "esc/catalog/catalog.h"
 
 #include <gtest/gtest.h>
 
-namespace esc::replica {
+namespace esc::catalog {
 namespace {
 
 TopicId topic_id(std::uint8_t n) {
@@ -22,7 +22,7 @@ Topic topic(std::uint8_t n, const std::string& name, std::uint32_t first_partiti
 }
 
 std::vector<std::byte> create_command(const Topic& made) {
-  return encode(CreateTopic{made});
+  return encode(command::CreateTopic{made});
 }
 
 TEST(Catalog, a_created_topic_is_found_by_name_and_id) {
@@ -54,7 +54,7 @@ TEST(Catalog, the_second_creation_of_a_name_loses) {
 TEST(Catalog, partition_ids_are_never_given_twice_even_after_deletion) {
   Catalog catalog;
   catalog.apply(Index(1), create_command(topic(1, "orders", 1, 3)));
-  catalog.apply(Index(2), encode(DeleteTopic{topic_id(1)}));
+  catalog.apply(Index(2), encode(command::DeleteTopic{topic_id(1)}));
   EXPECT_EQ(catalog.find("orders"), nullptr);
   EXPECT_EQ(catalog.partition_count(), 0u);
   EXPECT_EQ(catalog.next_partition_id(), PartitionId(4));
@@ -64,7 +64,7 @@ TEST(Catalog, a_saved_catalog_loads_to_the_same_state) {
   Catalog catalog;
   catalog.apply(Index(1), create_command(topic(1, "orders", 1, 3)));
   catalog.apply(Index(2), create_command(topic(2, "bids", 4, 2)));
-  catalog.apply(Index(3), encode(AddPartitions{topic_id(2), {{PartitionId(6), RaftGroupId(0)}}}));
+  catalog.apply(Index(3), encode(command::AddPartitions{topic_id(2), {{PartitionId(6), RaftGroupId(0)}}}));
   std::vector<std::byte> state;
   catalog.save(state);
   Catalog loaded;
@@ -93,11 +93,12 @@ TEST(Catalog, the_configuration_of_a_topic_is_replaced_as_a_whole) {
   topic.id[0] = std::byte{9};
   topic.name = "orders";
   topic.overrides = {{"retention.ms", "1"}};
-  catalog.apply(Index(1), encode(CreateTopic{topic}));
-  const SetOverrides changed{topic.id, {{"retention.bytes", "2"}}};
+  catalog.apply(Index(1), encode(command::CreateTopic{topic}));
+  const command::SetOverrides changed{topic.id, {{"retention.bytes", "2"}}};
   EXPECT_EQ(catalog.apply(Index(2), encode(changed)).topic, "orders");
   EXPECT_EQ(catalog.find(std::string_view("orders"))->overrides, changed.overrides);
-  EXPECT_EQ(catalog.apply(Index(3), encode(SetOverrides{topic_id(8), {}})).topic, "") << "deleted meanwhile";
+  EXPECT_EQ(catalog.apply(Index(3), encode(command::SetOverrides{topic_id(8), {}})).topic, "")
+      << "deleted meanwhile";
 }
 
 TEST(Catalog, nodes_are_those_of_the_last_list_and_come_back_from_a_checkpoint) {
@@ -111,7 +112,7 @@ TEST(Catalog, nodes_are_those_of_the_last_list_and_come_back_from_a_checkpoint) 
       {.node = NodeId(4), .host = "d", .port = 1, .peer_host = "::1", .peer_port = 65535, .rack = "r"}};
   list.nodes[0].leaving = true;
   list.removed = {NodeId(2), NodeId(3)};
-  const CatalogChange change = catalog.apply(Index(2), encode(SetNodes{list}));
+  const CatalogChange change = catalog.apply(Index(2), encode(command::SetNodes{list}));
   EXPECT_TRUE(change.nodes);
   EXPECT_TRUE(change.topic.empty());
   EXPECT_EQ(catalog.nodes(), list);
@@ -133,7 +134,7 @@ TEST(Catalog, settings_of_an_owner_are_those_of_the_last_command_and_come_back_f
   const SettingsOwner group{.type = 32, .name = "g"};
   Catalog catalog;
   const auto set = [&](Index index, const SettingsOwner& owner, const Settings& settings) {
-    const CatalogChange change = catalog.apply(index, encode(SetSettings{owner, settings}));
+    const CatalogChange change = catalog.apply(index, encode(command::SetSettings{owner, settings}));
     EXPECT_EQ(change.node_settings, owner == all_nodes);
     EXPECT_FALSE(change.unknown);
   };
@@ -173,7 +174,7 @@ TEST(Catalog, who_shall_lead_is_as_chosen_last_and_comes_back_from_a_checkpoint)
       {.group = RaftGroupId(2), .nodes = {NodeId(3), NodeId(1), NodeId(2)}}};
   Index index(1);
   for (const std::size_t chosen : {1, 0, 0}) {
-    const CatalogChange change = catalog.apply(++index, encode(SetLeaderPreference{orders[chosen]}));
+    const CatalogChange change = catalog.apply(++index, encode(command::SetLeaderPreference{orders[chosen]}));
     EXPECT_TRUE(change.leader_preferences);
     EXPECT_FALSE(change.unknown);
   }
@@ -197,7 +198,8 @@ TEST(Catalog, the_number_of_groups_comes_back_from_a_checkpoint) {
   EXPECT_EQ(catalog.groups(), RaftGroupCount());
   std::vector<std::byte> without;
   catalog.save(without);
-  EXPECT_FALSE(catalog.apply(Index(2), encode(SetRaftGroupCount{{.groups = 5, .later = 2}})).unknown);
+  EXPECT_FALSE(
+      catalog.apply(Index(2), encode(command::SetRaftGroupCount{{.groups = 5, .later = 2}})).unknown);
   EXPECT_EQ(catalog.groups(), (RaftGroupCount{.groups = 5, .later = 2}));
   std::vector<std::byte> state;
   catalog.save(state);
@@ -225,7 +227,7 @@ TEST(Catalog, users_are_as_set_last_and_come_back_from_a_checkpoint) {
   catalog.save(without);
   Index index(1);
   for (const User& user : {User{.name = "alice"}, alice, bob}) {
-    const CatalogChange change = catalog.apply(++index, encode(SetUser{user}));
+    const CatalogChange change = catalog.apply(++index, encode(command::SetUser{user}));
     EXPECT_TRUE(change.users);
     EXPECT_TRUE(change.principals.contains("User:" + user.name));
     EXPECT_FALSE(change.unknown);
@@ -241,9 +243,10 @@ TEST(Catalog, users_are_as_set_last_and_come_back_from_a_checkpoint) {
   EXPECT_NE(loaded.find("orders"), nullptr);
   for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
     EXPECT_FALSE(Catalog().load(ByteView(state).first(bytes)).has_value()) << bytes;
-  EXPECT_TRUE(catalog.apply(++index, encode(DeleteUser{"alice"})).users);
-  EXPECT_FALSE(catalog.apply(++index, encode(DeleteUser{"alice"})).users) << "there is none any more";
-  EXPECT_TRUE(catalog.apply(++index, encode(DeleteUser{"bob"})).users);
+  EXPECT_TRUE(catalog.apply(++index, encode(command::DeleteUser{"alice"})).users);
+  EXPECT_FALSE(catalog.apply(++index, encode(command::DeleteUser{"alice"})).users)
+      << "there is none any more";
+  EXPECT_TRUE(catalog.apply(++index, encode(command::DeleteUser{"bob"})).users);
   state.clear();
   catalog.save(state);
   EXPECT_EQ(state.size(), without.size()) << "as it was without users";
@@ -267,7 +270,7 @@ TEST(Catalog, rules_change_together_and_come_back_from_a_checkpoint) {
   catalog.save(without);
   const auth::Acl old_name = rule("User:a", "old");
   const auth::Acl new_name = rule("User:a", "new");
-  auto changed = [&, index = Index(0)](const ChangeAcls& command) mutable {
+  auto changed = [&, index = Index(0)](const command::ChangeAcls& command) mutable {
     return catalog.apply(++index, encode(command)).principals;
   };
   using Principals = std::set<std::string, std::less<>>;
@@ -296,13 +299,13 @@ TEST(Catalog, credential_origins_and_logouts_survive_a_checkpoint) {
   Catalog catalog;
   const Logouts logouts{.generation = 1, .sessions = {5, 6}};
   std::vector<std::byte> state;
-  catalog.apply(Index(1), encode(SetUser{{.name = "alice"}}));
+  catalog.apply(Index(1), encode(command::SetUser{{.name = "alice"}}));
   catalog.save(state);
   EXPECT_EQ(state[0], std::byte{4}) << "older releases read this version";
   catalog.apply(Index(2),
-                encode(SetUserOfLevel4{
+                encode(command::SetUserOfLevel4{
                     {.name = "bob", .origin = CredentialOrigin::one_password, .groups = {"a", "b"}}}));
-  catalog.apply(Index(3), encode(SetLogouts{"alice", logouts}));
+  catalog.apply(Index(3), encode(command::SetLogouts{"alice", logouts}));
   state.clear();
   catalog.save(state);
   EXPECT_EQ(state[0], std::byte{5});
@@ -313,16 +316,16 @@ TEST(Catalog, credential_origins_and_logouts_survive_a_checkpoint) {
   EXPECT_EQ(loaded.logouts_of("alice"), logouts);
   for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
     EXPECT_FALSE(Catalog().load(ByteView(state).first(bytes)).has_value()) << bytes;
-  loaded.apply(Index(4), encode(DeleteUser{"alice"}));
+  loaded.apply(Index(4), encode(command::DeleteUser{"alice"}));
   EXPECT_EQ(loaded.logouts_of("alice"), logouts) << "a token's user can have the same name";
 }
 
 TEST(Catalog, drops_the_logouts_of_expired_sessions) {
   Catalog catalog;
-  catalog.apply(Index(1), encode(SetLogouts{"expired", {.sessions = {5}}}));
-  catalog.apply(Index(2), encode(SetLogouts{"current", {.sessions = {6, 5}}}));
-  catalog.apply(Index(3), encode(SetLogouts{"all ended", {.generation = 1}}));
-  catalog.apply(Index(4), encode(SetLogouts{"new", {.sessions = {9}}, 6}));
+  catalog.apply(Index(1), encode(command::SetLogouts{"expired", {.sessions = {5}}}));
+  catalog.apply(Index(2), encode(command::SetLogouts{"current", {.sessions = {6, 5}}}));
+  catalog.apply(Index(3), encode(command::SetLogouts{"all ended", {.generation = 1}}));
+  catalog.apply(Index(4), encode(command::SetLogouts{"new", {.sessions = {9}}, 6}));
   EXPECT_FALSE(catalog.logouts().contains("expired"));
   EXPECT_EQ(catalog.logouts().size(), 3u);
 }
@@ -333,8 +336,10 @@ TEST(Catalog, quotas_come_and_go_and_come_back_from_a_checkpoint) {
   catalog.save(without);
   const QuotaEntity alice{.named = QuotaEntity::kUser, .user = "alice"};
   const QuotaEntity any_client{.named = QuotaEntity::kClient};
-  EXPECT_TRUE(catalog.apply(Index(1), encode(SetQuota{alice, {{"producer_byte_rate", 0.5}}})).quotas);
-  EXPECT_TRUE(catalog.apply(Index(2), encode(SetQuota{any_client, {{"consumer_byte_rate", 1e6}}})).quotas);
+  EXPECT_TRUE(
+      catalog.apply(Index(1), encode(command::SetQuota{alice, {{"producer_byte_rate", 0.5}}})).quotas);
+  EXPECT_TRUE(
+      catalog.apply(Index(2), encode(command::SetQuota{any_client, {{"consumer_byte_rate", 1e6}}})).quotas);
   std::vector<std::byte> state;
   catalog.save(state);
   Catalog loaded;
@@ -344,8 +349,8 @@ TEST(Catalog, quotas_come_and_go_and_come_back_from_a_checkpoint) {
   EXPECT_EQ(loaded.quotas(), wanted);
   for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
     EXPECT_FALSE(Catalog().load(ByteView(state).first(bytes)).has_value()) << bytes;
-  EXPECT_TRUE(catalog.apply(Index(3), encode(SetQuota{alice, {}})).quotas);
-  EXPECT_TRUE(catalog.apply(Index(4), encode(SetQuota{any_client, {}})).quotas);
+  EXPECT_TRUE(catalog.apply(Index(3), encode(command::SetQuota{alice, {}})).quotas);
+  EXPECT_TRUE(catalog.apply(Index(4), encode(command::SetQuota{any_client, {}})).quotas);
   state.clear();
   catalog.save(state);
   EXPECT_EQ(state.size(), without.size()) << "as it was without quotas";
@@ -358,9 +363,9 @@ TEST(Catalog, the_highest_group_with_a_partition_is_known) {
   orders.partitions = {{PartitionId(1), RaftGroupId(1)}};
   catalog.apply(Index(1), create_command(orders));
   EXPECT_EQ(catalog.groups_used(), RaftGroupId(2));
-  catalog.apply(
-      Index(2),
-      encode(AddPartitions{orders.id, {{PartitionId(2), RaftGroupId(4)}, {PartitionId(3), RaftGroupId(0)}}}));
+  catalog.apply(Index(2),
+                encode(command::AddPartitions{
+                    orders.id, {{PartitionId(2), RaftGroupId(4)}, {PartitionId(3), RaftGroupId(0)}}}));
   EXPECT_EQ(catalog.groups_used(), RaftGroupId(5));
   std::vector<std::byte> state;
   catalog.save(state);
@@ -396,42 +401,42 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
                                      .leaving = true}},
                           .removed = {NodeId(2)}};
   const std::vector<std::pair<CatalogCommand, CatalogBytes>> commands = {
-      {CreateTopic{topic(1, "t", 7, 2)},
+      {command::CreateTopic{topic(1, "t", 7, 2)},
        CatalogBytes()(1, 1).id(1)("t")(4, 2)(4, 7)(4, 0)(4, 8)(4, 1)(4, 1)("retention.ms")("1000")},
-      {DeleteTopic{topic_id(1)}, CatalogBytes()(1, 2).id(1)},
-      {AddPartitions{topic_id(1), {{PartitionId(9), RaftGroupId(2)}}},
+      {command::DeleteTopic{topic_id(1)}, CatalogBytes()(1, 2).id(1)},
+      {command::AddPartitions{topic_id(1), {{PartitionId(9), RaftGroupId(2)}}},
        CatalogBytes()(1, 3).id(1)(4, 1)(4, 9)(4, 2)},
-      {SetOverrides{topic_id(1), settings}, CatalogBytes()(1, 4).id(1)(4, 1)("k")("v")},
-      {SetNodes{nodes},
+      {command::SetOverrides{topic_id(1), settings}, CatalogBytes()(1, 4).id(1)(4, 1)("k")("v")},
+      {command::SetNodes{nodes},
        CatalogBytes()(1, 5)(4, 1)(4, 4)("h")(2, 9092)("::1")(2, 9192)("r")(1, 1)(4, 1)(4, 2)},
-      {SetLeaderPreference{{.group = RaftGroupId(2), .nodes = {NodeId(3), NodeId(1)}}},
+      {command::SetLeaderPreference{{.group = RaftGroupId(2), .nodes = {NodeId(3), NodeId(1)}}},
        CatalogBytes()(1, 6)(4, 2)(4, 2)(4, 3)(4, 1)},
-      {SetSettings{{.type = SettingsOwner::kGroup, .name = "g"}, settings},
+      {command::SetSettings{{.type = SettingsOwner::kGroup, .name = "g"}, settings},
        CatalogBytes()(1, 7)(1, 32)("g")(4, 1)("k")("v")},
-      {SetRaftGroupCount{{.groups = 5, .later = 2}}, CatalogBytes()(1, 8)(4, 5)(4, 2)},
-      {SetUser{{.name = "u",
-                .administrator = true,
-                .credentials = {{.hash = auth::Hash::sha_256,
-                                 .iterations = 4096,
-                                 .salt = "s",
-                                 .stored_key = "k",
-                                 .server_key = "v"}},
-                .former = {{.credential = {.hash = auth::Hash::sha_512,
-                                           .iterations = 4097,
-                                           .salt = "t",
-                                           .stored_key = "o",
-                                           .server_key = "w"},
-                            .ends_ms = 7}}}},
+      {command::SetRaftGroupCount{{.groups = 5, .later = 2}}, CatalogBytes()(1, 8)(4, 5)(4, 2)},
+      {command::SetUser{{.name = "u",
+                         .administrator = true,
+                         .credentials = {{.hash = auth::Hash::sha_256,
+                                          .iterations = 4096,
+                                          .salt = "s",
+                                          .stored_key = "k",
+                                          .server_key = "v"}},
+                         .former = {{.credential = {.hash = auth::Hash::sha_512,
+                                                    .iterations = 4097,
+                                                    .salt = "t",
+                                                    .stored_key = "o",
+                                                    .server_key = "w"},
+                                     .ends_ms = 7}}}},
        CatalogBytes()(1, 9)("u")(1, 1)(1, 0)(4, 1)(1, 1)(4, 4096)("s")("k")("v")(4, 1)(1, 2)(
            4, 4097)("t")("o")("w")(8, 7)},
-      {DeleteUser{"u"}, CatalogBytes()(1, 10)("u")},
-      {ChangeAcls{.removed = {rule("User:u", "t")}, .added = {}},
+      {command::DeleteUser{"u"}, CatalogBytes()(1, 10)("u")},
+      {command::ChangeAcls{.removed = {rule("User:u", "t")}, .added = {}},
        CatalogBytes()(1, 11)(4, 1)(1, 2)(1, 3)("t")("User:u")("*")(1, 3)(1, 3)(4, 0)},
-      {SetQuota{{.named = QuotaEntity::kUser | QuotaEntity::kClient, .user = "u"}, {{"k", 1.0}}},
+      {command::SetQuota{{.named = QuotaEntity::kUser | QuotaEntity::kClient, .user = "u"}, {{"k", 1.0}}},
        CatalogBytes()(1, 12)(1, 3)("u")("")("")(4, 1)("k")(8, 0x3ff0'0000'0000'0000)},
-      {SetUserOfLevel4{{.name = "u", .origin = CredentialOrigin::separate, .groups = {"g"}}},
+      {command::SetUserOfLevel4{{.name = "u", .origin = CredentialOrigin::separate, .groups = {"g"}}},
        CatalogBytes()(1, 13)("u")(1, 0)(1, 0)(4, 0)(4, 0)(1, 2)(4, 1)("g")},
-      {SetLogouts{"u", {.generation = 3, .sessions = {7}}, 2},
+      {command::SetLogouts{"u", {.generation = 3, .sessions = {7}}, 2},
        CatalogBytes()(1, 14)("u")(4, 3)(4, 1)(8, 7)(8, 2)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   for (const auto& [command, bytes] : commands) {
@@ -447,7 +452,7 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
 
 TEST(Catalog, a_command_of_a_later_release_is_not_taken_for_one_of_this) {
   const std::vector<std::byte> later = {std::byte{250}, std::byte{1}, std::byte{0}};
-  std::vector<std::byte> longer = encode(DeleteTopic{});
+  std::vector<std::byte> longer = encode(command::DeleteTopic{});
   longer.push_back(std::byte{1});
   Index index;
   for (const ByteView command : {ByteView(later), ByteView(later).first(1), ByteView(), ByteView(longer)})
@@ -455,4 +460,4 @@ TEST(Catalog, a_command_of_a_later_release_is_not_taken_for_one_of_this) {
 }
 
 }  // namespace
-}  // namespace esc::replica
+}  // namespace esc::catalog

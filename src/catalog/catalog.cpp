@@ -1,10 +1,10 @@
-#include "esc/replica/catalog.h"
+#include "esc/catalog/catalog.h"
 
 #include <algorithm>
 
 #include "esc/base/fields.h"
 
-namespace esc::replica {
+namespace esc::catalog {
 namespace {
 
 // The catalog is saved in the lowest version that can represent it. Version 2 adds nodes. Version 3 adds
@@ -30,14 +30,14 @@ CatalogChange Catalog::apply(Index index, ByteView command) {
   return std::visit([this](auto& each) { return apply_change(std::move(each)); }, *known);
 }
 
-CatalogChange Catalog::apply_change(CreateTopic command) {
+CatalogChange Catalog::apply_change(command::CreateTopic command) {
   if (find(command.topic.name) != nullptr || find(command.topic.id) != nullptr) return {};
   CatalogChange change{.topic = command.topic.name};
   add(std::move(command.topic));
   return change;
 }
 
-CatalogChange Catalog::apply_change(const DeleteTopic& command) {
+CatalogChange Catalog::apply_change(const command::DeleteTopic& command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
   partition_count_ -= topic->partitions.size();
@@ -48,7 +48,7 @@ CatalogChange Catalog::apply_change(const DeleteTopic& command) {
   return change;
 }
 
-CatalogChange Catalog::apply_change(const AddPartitions& command) {
+CatalogChange Catalog::apply_change(const command::AddPartitions& command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
   for (const PartitionAssignment& assignment : command.added) {
@@ -59,19 +59,19 @@ CatalogChange Catalog::apply_change(const AddPartitions& command) {
   return {.topic = topic->name};
 }
 
-CatalogChange Catalog::apply_change(SetOverrides command) {
+CatalogChange Catalog::apply_change(command::SetOverrides command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
   topic->overrides = std::move(command.overrides);
   return {.topic = topic->name};
 }
 
-CatalogChange Catalog::apply_change(SetNodes command) {
+CatalogChange Catalog::apply_change(command::SetNodes command) {
   nodes_ = std::move(command.nodes);
   return {.nodes = true};
 }
 
-CatalogChange Catalog::apply_change(SetLeaderPreference command) {
+CatalogChange Catalog::apply_change(command::SetLeaderPreference command) {
   const auto place =
       std::ranges::lower_bound(leader_preferences_, command.order.group, {}, &LeaderPreference::group);
   if (place != leader_preferences_.end() && place->group == command.order.group)
@@ -81,7 +81,7 @@ CatalogChange Catalog::apply_change(SetLeaderPreference command) {
   return {.leader_preferences = true};
 }
 
-CatalogChange Catalog::apply_change(SetSettings command) {
+CatalogChange Catalog::apply_change(command::SetSettings command) {
   const bool of_nodes = command.owner.type == SettingsOwner::kNode;
   if (command.settings.empty())
     settings_.erase(command.owner);
@@ -90,24 +90,24 @@ CatalogChange Catalog::apply_change(SetSettings command) {
   return {.node_settings = of_nodes};
 }
 
-CatalogChange Catalog::apply_change(const SetRaftGroupCount& command) {
+CatalogChange Catalog::apply_change(const command::SetRaftGroupCount& command) {
   groups_ = command.count;
   return {};
 }
 
-CatalogChange Catalog::apply_change(SetUser command) {
+CatalogChange Catalog::apply_change(command::SetUser command) {
   std::string name = command.user.name;
   CatalogChange change{.users = true, .principals = {principal_of(name)}};
   users_.insert_or_assign(std::move(name), std::move(command.user));
   return change;
 }
 
-CatalogChange Catalog::apply_change(const DeleteUser& command) {
+CatalogChange Catalog::apply_change(const command::DeleteUser& command) {
   if (users_.erase(command.name) == 0) return {};
   return {.users = true, .principals = {principal_of(command.name)}};
 }
 
-CatalogChange Catalog::apply_change(ChangeAcls command) {
+CatalogChange Catalog::apply_change(command::ChangeAcls command) {
   CatalogChange change;
   for (const auth::Acl& rule : command.removed) {
     const auto known = acls_.find(rule.principal);
@@ -125,7 +125,7 @@ CatalogChange Catalog::apply_change(ChangeAcls command) {
   return change;
 }
 
-CatalogChange Catalog::apply_change(SetQuota command) {
+CatalogChange Catalog::apply_change(command::SetQuota command) {
   if (command.values.empty())
     quotas_.erase(command.entity);
   else
@@ -133,11 +133,11 @@ CatalogChange Catalog::apply_change(SetQuota command) {
   return {.quotas = true};
 }
 
-CatalogChange Catalog::apply_change(SetUserOfLevel4 command) {
-  return apply_change(SetUser{std::move(command.user)});
+CatalogChange Catalog::apply_change(command::SetUserOfLevel4 command) {
+  return apply_change(command::SetUser{std::move(command.user)});
 }
 
-CatalogChange Catalog::apply_change(SetLogouts command) {
+CatalogChange Catalog::apply_change(command::SetLogouts command) {
   std::erase_if(logouts_, [&](const auto& each) { return each.second.is_obsolete(command.expired_before); });
   logouts_.insert_or_assign(std::move(command.user), std::move(command.logouts));
   return {};
@@ -227,8 +227,8 @@ Status Catalog::load(ByteView state) {
     groups_ = read_fields<RaftGroupCount>(reader);
   }
   if (version >= kStateVersionOfLevel3) {
-    for (auto& user : read_fields<std::vector<User>>(reader)) apply_change(SetUser{std::move(user)});
-    apply_change(ChangeAcls{.removed = {}, .added = read_fields<std::vector<auth::Acl>>(reader)});
+    for (auto& user : read_fields<std::vector<User>>(reader)) apply_change(command::SetUser{std::move(user)});
+    apply_change(command::ChangeAcls{.removed = {}, .added = read_fields<std::vector<auth::Acl>>(reader)});
     for (auto& each : read_fields<std::vector<std::pair<QuotaEntity, QuotaValues>>>(reader))
       quotas_.insert(std::move(each));
   }
@@ -248,6 +248,11 @@ const Settings& Catalog::settings_of(const SettingsOwner& owner) const {
   static const Settings kNone;
   const auto found = settings_.find(owner);
   return found == settings_.end() ? kNone : found->second;
+}
+
+const LeaderPreference* Catalog::leader_preference(RaftGroupId group) const {
+  const auto found = std::ranges::find(leader_preferences_, group, &LeaderPreference::group);
+  return found == leader_preferences_.end() ? nullptr : &*found;
 }
 
 const User* Catalog::find_user(std::string_view name) const {
@@ -282,4 +287,4 @@ const Topic* Catalog::find(const TopicId& id) const {
   return found == names_.end() ? nullptr : find(std::string_view(found->second));
 }
 
-}  // namespace esc::replica
+}  // namespace esc::catalog

@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "esc/replica/catalog_command.h"
+#include "esc/catalog/command.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 
 enum class QuotaKind : std::uint8_t { produced_bytes, fetched_bytes, request_time, mutations, connections };
 
@@ -22,9 +22,8 @@ inline constexpr std::array<std::string_view, 5> kQuotaKeys = {
     "connection_creation_rate"};
 
 // Returns the reason why the entity is invalid, or an empty string if it is valid.
-[[nodiscard]] std::string entity_problem(const replica::QuotaEntity& entity);
+[[nodiscard]] std::string entity_problem(const QuotaEntity& entity);
 // Returns the reason why the quota is invalid for the entity, or an empty string if it is valid.
-[[nodiscard]] std::string quota_problem(const replica::QuotaEntity& entity, std::string_view key,
-                                        double value);
+[[nodiscard]] std::string quota_problem(const QuotaEntity& entity, std::string_view key, double value);
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -1,4 +1,4 @@
-#include "topic_keys.h"
+#include "esc/catalog/topic_keys.h"
 
 #include <algorithm>
 #include <array>
@@ -10,7 +10,7 @@
 #include "esc/base/text.h"
 #include "esc/dedup/window.h"
 
-namespace esc::broker {
+namespace esc::catalog {
 namespace {
 
 constexpr std::int64_t kMax = std::numeric_limits<std::int64_t>::max();
@@ -391,4 +391,4 @@ std::string value_of(const TopicKey& key, const TopicSettings& settings, const s
   return std::visit(Getter{settings, kept}, key.rule);
 }
 
-}  // namespace esc::broker
+}  // namespace esc::catalog

@@ -1,0 +1,61 @@
+#include "settings.h"
+
+#include <algorithm>
+
+#include "esc/catalog/setting_names.h"
+
+namespace esc::broker {
+
+void apply_to(const catalog::TopicSettings& settings, replica::Partition& partition) {
+  const bool deletes = settings.cleanup_delete;
+  partition.set_retention({deletes ? settings.retention_ms : -1, deletes ? settings.retention_bytes : -1});
+  partition.set_log_append_time(settings.log_append_time);
+  std::optional<replica::CompactionRules> rules;
+  if (settings.cleanup_compact) {
+    rules = {.delete_retention_ms = settings.delete_retention_ms,
+             .min_lag_ms = settings.min_compaction_lag_ms,
+             .max_lag_ms = settings.max_compaction_lag_ms,
+             .dirty_permille = static_cast<std::uint32_t>(settings.min_cleanable_dirty_ratio * 1000)};
+  }
+  partition.set_compaction(rules);
+}
+
+replica::RollRules roll_rules(const catalog::TopicSettings& settings) {
+  // Only sealed segments are compacted, so they must roll within max.compaction.lag.ms (KIP-354).
+  const std::int64_t ms = settings.cleanup_compact
+                              ? std::min(settings.segment_ms, settings.max_compaction_lag_ms)
+                              : settings.segment_ms;
+  return {static_cast<std::uint64_t>(settings.segment_bytes), ms};
+}
+
+void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catalog::Catalog& catalog,
+                  catalog::Settings& told) {
+  catalog::Settings now = catalog::settings_of_node(catalog, of_file.node);
+  for (const auto& [name, value] : now) {
+    if (std::ranges::find(told, std::pair(name, value)) != told.end()) continue;
+    if (const Status status = catalog::check_against_file(of_file, name, value); !status) {
+      log.info("setting_overridden", {{"name", std::string_view(name)},
+                                      {"value", std::string_view(value)},
+                                      {"cause", std::string_view(status.error().message)}});
+      continue;
+    }
+    log.info("setting_holds",
+             {{"name", std::string_view(name)},
+              {"value", std::string_view(value)},
+              {"in_file", of_file.of_file(catalog::file_key_of(name))},
+              {"cause",
+               "a dynamic setting overrides the configuration file; use esctl config to show or remove it"}});
+  }
+  told = std::move(now);
+}
+
+coord::ConsumerTimes consumer_times(const BrokerOptions& options, const catalog::Catalog& catalog,
+                                    std::string_view group) {
+  const catalog::ConsumerTimes times = catalog::consumer_times(
+      to_catalog(options.groups_options.consumer_times),
+      catalog.settings_of({.type = catalog::kResourceGroup, .name = std::string(group)}));
+  return {.session_timeout_ms = times.session_timeout_ms,
+          .heartbeat_interval_ms = times.heartbeat_interval_ms};
+}
+
+}  // namespace esc::broker

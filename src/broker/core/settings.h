@@ -1,0 +1,30 @@
+// Applies the settings in the catalog to the parts of a node that the module `catalog` does not know.
+#pragma once
+
+#include "esc/broker/options.h"
+#include "esc/catalog/node_settings.h"
+#include "esc/replica/partition.h"
+
+namespace esc::broker {
+
+// Passes the retention, timestamp and compaction settings to a partition.
+void apply_to(const catalog::TopicSettings& settings, replica::Partition& partition);
+
+// Returns the size and age at which segments roll. These values are replicated through the partition's Raft
+// log, so that all replicas roll at the same offsets.
+[[nodiscard]] replica::RollRules roll_rules(const catalog::TopicSettings& settings);
+
+// Writes this node's new and changed dynamic settings to the server log. `told` holds the settings as of the
+// previous call, and the function updates it.
+void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catalog::Catalog& catalog,
+                  catalog::Settings& told);
+
+[[nodiscard]] inline catalog::ConsumerTimes to_catalog(const coord::ConsumerTimes& times) {
+  return {.session_timeout_ms = times.session_timeout_ms,
+          .heartbeat_interval_ms = times.heartbeat_interval_ms};
+}
+// Returns the effective timeouts of a consumer group.
+[[nodiscard]] coord::ConsumerTimes consumer_times(const BrokerOptions& options,
+                                                  const catalog::Catalog& catalog, std::string_view group);
+
+}  // namespace esc::broker

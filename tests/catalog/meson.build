@@ -1,0 +1,1 @@
+test_sources = files('catalog_test.cpp', 'topic_settings_test.cpp')
