@@ -65,6 +65,7 @@ modules = [
   'io', 'sim', 'coord',
   'wal', 'store', 'peer', 'tls', 'client', 'txn', 'dpdk', 'host',
   'replica',
+  'controller',
   'broker', 'ops',
   'shard', 'async', 'oauth',
   'async_client',

@@ -21,6 +21,7 @@ FLOORS = [
     ["io", "coord"],
     ["wal", "store", "peer", "tls", "sim", "client", "txn", "dpdk", "host"],
     ["replica"],
+    ["controller"],
     ["broker", "ops"],
     ["shard", "async", "oauth"],
     ["async_client"],
@@ -32,7 +33,8 @@ FLOOR_OF = {module: floor for floor, modules in enumerate(FLOORS) for module in 
 PURE_FLOOR = 2
 PURE_MODULES = {"catalog", "coord", "txn"}  # pure as well, though they need something of floor 2
 # These run inside the simulator: the outside world reaches them through interfaces only.
-SIMULATED = {"raft", "wire", "logfmt", "dedup", "auth", "coord", "txn", "wal", "store", "peer", "tls", "replica", "broker"}
+SIMULATED = {"raft", "wire", "logfmt", "dedup", "auth", "coord", "txn", "wal", "store", "peer", "tls", "replica", "controller",
+             "broker"}
 
 FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70

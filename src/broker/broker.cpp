@@ -2,14 +2,17 @@
 
 #include "admin/audit_topic.h"
 #include "admin/canaries.h"
-#include "admin/controller.h"
+#include "admin/controller_client.h"
+#include "admin/controller_host.h"
 #include "admin/metadata_receiver.h"
 #include "api/handlers.h"
 #include "cluster/catalog_waiters.h"
 #include "cluster/leader_hints.h"
 #include "cluster/limit_survey.h"
+#include "cluster/node_liveness.h"
 #include "cluster/replica_watch.h"
 #include "core/service_router.h"
+#include "esc/controller/controller.h"
 #include "fetch/fetch_call.h"
 #include "fetch/fetch_session.h"
 #include "groups/coordinators.h"
@@ -43,16 +46,12 @@ Component& component_of(Broker& broker) {
 ESC_COMPONENT(Broker, broker);
 ESC_COMPONENT(CoreContext, broker.context_);
 ESC_COMPONENT(Router, broker.context_.router());
-ESC_COMPONENT(AdminQueue, broker.controller_->queue());
-ESC_COMPONENT(AdminRelay, broker.controller_->relay());
-ESC_COMPONENT(NodeAdmin, broker.controller_->node_admin());
-ESC_COMPONENT(Upgrade, broker.controller_->upgrade());
 ESC_COMPONENT(ConnectionMover, broker.clients_->mover());
 ESC_COMPONENT(AuditTopic, *broker.audit_topic_);
 ESC_COMPONENT(Canaries, *broker.canaries_);
 ESC_COMPONENT(CatalogWaiters, *broker.catalog_waiters_);
 ESC_COMPONENT(Clients, *broker.clients_);
-ESC_COMPONENT(Controller, *broker.controller_);
+ESC_COMPONENT(ControllerClient, *broker.controller_client_);
 ESC_COMPONENT(Coordinators, *broker.coordinators_);
 ESC_COMPONENT(Fetches, *broker.fetches_);
 ESC_COMPONENT(MetadataReceiver, *broker.metadata_receiver_);
@@ -70,7 +69,7 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       quotas_(std::make_unique<Quotas>(context_)),
       request_manager_(context_, *quotas_, *this, &handle_request),
       authenticator_(std::make_unique<Authenticator>(context_)),
-      committed_catalog_(std::make_unique<CommittedCatalog>()),
+      committed_catalog_(std::make_unique<controller::CommittedCatalog>()),
       coordinators_(std::make_unique<Coordinators>(context_, rpc())),
       transactions_(std::make_unique<Transactions>(context_, rpc(), *coordinators_, metrics)),
       catalog_waiters_(std::make_unique<CatalogWaiters>(context_, rpc(), request_manager_, &run_handler)),
@@ -100,8 +99,14 @@ peer::Rpc& Broker::rpc() {
 
 void Broker::add_group(replica::RaftGroup& group) {
   context_.add_group(group);
-  if (group.id() == catalog::kCatalogGroup)
-    controller_ = std::make_unique<Controller>(context_, rpc(), group, *committed_catalog_);
+  if (group.id() == catalog::kCatalogGroup) {
+    controller_ = std::make_unique<controller::Controller>(controller_host(context_, rpc()), group,
+                                                           *committed_catalog_);
+    catalog_follower_ = std::make_unique<CatalogFollower>(context_, *controller_);
+    controller_client_ =
+        std::make_unique<ControllerClient>(context_, *service_router_, *catalog_follower_, *controller_);
+    node_liveness_ = std::make_unique<NodeLiveness>(context_, *service_router_);
+  }
   coordinators_->on_group_added(group);
   transactions_->on_group_added(group);
   metadata_receiver_->on_group_added(group);
@@ -127,9 +132,19 @@ void Broker::begin_shutdown() {
   clients_->hurry();
 }
 
+// The follower runs first, so that the controller validates requests with the newest dynamic settings.
+std::uint32_t Broker::do_controller_work(Nanos now) {
+  CatalogFollower& follower = *catalog_follower_;
+  std::uint32_t work = follower.do_work(now);
+  if (follower.started()) node_liveness_->do_work(now);
+  work += controller_->do_work(
+      now, {.started = follower.started(), .applied = follower.applied(), .level = follower.level()});
+  return work + controller_client_->do_work(now);
+}
+
 std::uint32_t Broker::do_work(Nanos now) {
   request_manager_.begin_iteration(now);
-  std::uint32_t work = controller_ == nullptr ? 0 : controller_->do_work(now);
+  std::uint32_t work = controller_ == nullptr ? 0 : do_controller_work(now);
   work += metadata_receiver_->do_work() + coordinators_->do_work(now) + producer_ids_->do_work(now);
   group_metrics_->do_work(now);
   replica_watch_->do_work(now);

@@ -1,10 +1,11 @@
 #include "esc/broker/lifecycle.h"
 
-#include "admin/controller.h"
+#include "admin/catalog_follower.h"
 #include "cluster/leader_hints.h"
 #include "cluster/redirect.h"
 #include "core/every_core.h"
 #include "esc/broker/broker.h"
+#include "esc/controller/controller.h"
 #include "requests/clients.h"
 
 namespace esc::broker {
@@ -53,11 +54,11 @@ bool every_group_led(const CoreContext& context) {
 // A new single node sets its feature level first, so that the first client sees all features.
 bool controller_may_start(Broker& broker) {
   return !is_single(broker.context()) ||
-         (every_group_led(broker.context()) && !broker.controller().upgrade().initial_level_pending());
+         (every_group_led(broker.context()) && !broker.controller().initial_level_pending());
 }
 
 void start_controller(Broker& broker) {
-  broker.controller().start();
+  broker.catalog_follower().start();
 }
 
 const catalog::Catalog& committed_catalog(Broker& broker) {
@@ -76,11 +77,11 @@ std::optional<bool> has_users(const Broker& broker) {
 }
 
 bool controller_ready(Broker& broker, Nanos now) {
-  Controller& controller = broker.controller();
-  if (!controller.ready()) return false;
+  const CatalogFollower& follower = broker.catalog_follower();
+  if (!follower.ready()) return false;
   const bool settled = every_group_led(broker.context()) && broker.context().cluster().current() &&
-                       !controller.upgrade().initial_level_pending();
-  return is_single(broker.context()) || settled || now - controller.started_at() >= kFirstLeaderTimeout;
+                       !broker.controller().initial_level_pending();
+  return is_single(broker.context()) || settled || now - follower.started_at() >= kFirstLeaderTimeout;
 }
 
 }  // namespace esc::broker

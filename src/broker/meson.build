@@ -4,16 +4,15 @@ module_sources = files(
   'requests/buffer_pool.cpp', 'requests/client_history.cpp', 'requests/clients.cpp', 'requests/connection.cpp', 'requests/authentication.cpp', 'requests/memory_queue.cpp', 'requests/quotas.cpp',
   'requests/connection_detach.cpp', 'requests/connection_mover.cpp', 'requests/request_manager.cpp', 'requests/request_memory.cpp',
   'cluster/client_address.cpp', 'cluster/redirect.cpp', 'cluster/in_sync_message.cpp', 'cluster/catalog_waiters.cpp', 'cluster/leader_hints.cpp',
-  'cluster/limit_survey.cpp', 'cluster/node_watch.cpp', 'cluster/quorum_status.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
+  'cluster/limit_survey.cpp', 'cluster/node_liveness.cpp', 'cluster/node_watch.cpp', 'cluster/quorum_status.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
   'produce/produce_queue.cpp', 'produce/produce_round.cpp', 'produce/produce_stream.cpp',
   'produce/producer_ids.cpp', 'produce/record_reader.cpp',
   'fetch/failed_read.cpp', 'fetch/fetch_call.cpp', 'fetch/fetch_session.cpp', 'fetch/fetch_wait.cpp',
   'groups/coordinators.cpp', 'groups/forwarded_reads.cpp', 'groups/group_metrics.cpp', 'groups/lag_metrics.cpp', 'groups/lag_survey.cpp',
   'transactions/transaction_router.cpp', 'transactions/transactions.cpp',
-  'admin/admin_queue.cpp', 'admin/admin_relay.cpp', 'admin/controller.cpp', 'admin/initial_sizing.cpp',
-  'admin/committed_catalog.cpp', 'admin/metadata_receiver.cpp',
-  'admin/audit_topic.cpp', 'admin/budget_publisher.cpp', 'admin/canaries.cpp', 'admin/node_admin.cpp', 'admin/node_addresses.cpp', 'admin/admin_audit.cpp', 'admin/admin_codec.cpp',
-  'admin/reconciler.cpp', 'admin/authorization_watch.cpp', 'admin/upgrade.cpp',
+  'admin/address_reporter.cpp', 'admin/admin_audit.cpp', 'admin/admin_relay.cpp', 'admin/audit_topic.cpp', 'admin/authorization_watch.cpp',
+  'admin/budget_publisher.cpp', 'admin/canaries.cpp', 'admin/catalog_follower.cpp', 'admin/controller_client.cpp', 'admin/controller_host.cpp',
+  'admin/metadata_receiver.cpp', 'admin/reconciler.cpp',
   'broker.cpp', 'lifecycle.cpp', 'raft_callbacks.cpp',
   'api/access_control.cpp', 'api/alter_configs.cpp', 'api/alter_nodes.cpp', 'api/api_table.cpp', 'api/client_call.cpp',
   'api/client_quotas.cpp', 'api/cluster_denials.cpp', 'api/consumer_group_admin.cpp',
@@ -26,4 +25,4 @@ module_sources = files(
   'api/raise_groups.cpp', 'api/reassignments.cpp', 'api/denials.cpp', 'api/sasl.cpp', 'api/shown_settings.cpp', 'api/slow_section.cpp', 'api/status_sections.cpp', 'api/topics.cpp',
   'api/transactional_producers.cpp', 'api/transactions.cpp', 'api/upgrade.cpp', 'api/users.cpp', 'api/write_txn_markers.cpp',
 )
-module_needs = ['base', 'obs', 'wire', 'dedup', 'auth', 'catalog', 'io', 'coord', 'peer', 'txn', 'replica']
+module_needs = ['base', 'obs', 'wire', 'dedup', 'auth', 'catalog', 'io', 'coord', 'peer', 'txn', 'replica', 'controller']

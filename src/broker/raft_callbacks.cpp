@@ -1,6 +1,6 @@
 // Implements replica::RaftGroupObserver by passing each callback to the responsible broker component.
 #include "admin/audit_topic.h"
-#include "admin/controller.h"
+#include "admin/catalog_follower.h"
 #include "admin/metadata_receiver.h"
 #include "cluster/catalog_waiters.h"
 #include "cluster/quorum_status.h"
@@ -9,7 +9,8 @@
 #include "core/service_router.h"
 #include "esc/base/byte_codec.h"
 #include "esc/broker/broker.h"
-#include "esc/broker/services.h"
+#include "esc/controller/controller.h"
+#include "esc/peer/services.h"
 #include "groups/coordinators.h"
 #include "produce/producer_ids.h"
 #include "transactions/transactions.h"
@@ -46,12 +47,6 @@ Status Broker::on_transactional_id(RaftGroupId group, Index index, WallMs timest
 void Broker::on_branch_ended(RaftGroupId group, Index index, WallMs timestamp, std::int64_t producer,
                              txn::Verdict verdict) {
   coordinators_->of(group).end_transaction(index, timestamp, producer, verdict == txn::Verdict::commit);
-}
-
-void Broker::on_level(RaftGroupId group, FeatureLevel level) {
-  // Before the controller starts, some cores may not be running.
-  if (group == catalog::kCatalogGroup && controller_ != nullptr && controller_->live())
-    controller_->upgrade().on_level(level);
 }
 
 void Broker::save_metadata(RaftGroupId group, std::vector<std::byte>& out) {
@@ -109,33 +104,20 @@ void Broker::on_service(RaftGroupId group, NodeId from, peer::Service service, B
 
 void Broker::serve(replica::RaftGroup& group, const peer::RpcCaller& caller, ByteView payload) {
   switch (caller.service.kind) {
-    case kServiceProducerIdRequest:
+    case peer::kServiceProducerIdRequest:
       return producer_ids_->on_request(group, caller, context_.env().clock.now());
-    case kServiceAudit: return audit_topic_->store(group, caller, payload);
-    case kServiceOffsetRead: return coordinators_->forwarded_reads().on_request(group, caller, payload);
-    case kServiceInSync:
+    case peer::kServiceAudit: return audit_topic_->store(group, caller, payload);
+    case peer::kServiceOffsetRead: return coordinators_->forwarded_reads().on_request(group, caller, payload);
+    case peer::kServiceInSync:
       return replica_watch_->on_in_sync(group.id(), caller.address.node, caller.service.tag, payload);
-    case kServiceBalance: return group.hurry_balance();
-    case kServiceTransactions: return transactions_->on_messages(group.id(), payload);
-    case kServiceQuorumRequest: return report_quorum(context_, rpc(), group, caller);
-    case kServiceForwardedRequest: return catalog_waiters_->on_request(caller, payload);
+    case peer::kServiceBalance: return group.hurry_balance();
+    case peer::kServiceTransactions: return transactions_->on_messages(group.id(), payload);
+    case peer::kServiceQuorumRequest: return report_quorum(context_, rpc(), group, caller);
+    case peer::kServiceForwardedRequest: return catalog_waiters_->on_request(caller, payload);
     default: break;
   }
-  if (group.id() == catalog::kCatalogGroup && controller_->live()) serve_controller(caller, payload);
-}
-
-void Broker::serve_controller(const peer::RpcCaller& caller, ByteView payload) {
-  const NodeId from = caller.address.node;
-  switch (caller.service.kind) {
-    case kServiceCreateTopics: return controller_->on_requested_changes(payload);
-    case kServiceAdmin: return controller_->on_admin_requests(caller, payload);
-    case kServiceLevels: return controller_->upgrade().on_heard(payload);
-    case kServiceCatalogKnown: return controller_->queue().known_at(from, Index(caller.service.tag));
-    case kServiceHome: return controller_->node_admin().on_address_report(from, payload);
-    case kServiceCoresRequest: return controller_->sizing().on_request(caller);
-    case kServiceLease: return controller_->authorization().on_request(caller);
-    default: break;
-  }
+  if (group.id() == catalog::kCatalogGroup && catalog_follower_->started())
+    controller_->serve(caller, payload);
 }
 
 void Broker::on_leading(RaftGroupId group, Term term) {

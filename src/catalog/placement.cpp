@@ -4,15 +4,28 @@
 
 namespace esc::catalog {
 
+const std::vector<NodeRecord>& listed_nodes(const Catalog& catalog, const NodeOptions& options) {
+  return catalog.nodes().nodes.empty() ? options.nodes : catalog.nodes().nodes;
+}
+
 NodeList nodes_of(const Catalog& catalog, const NodeOptions& options) {
-  if (!catalog.nodes().nodes.empty()) return catalog.nodes();
-  if (options.nodes.empty()) return {.nodes = {{.node = options.node}}, .removed = {}};
-  return {.nodes = options.nodes, .removed = {}};
+  NodeList list{.nodes = listed_nodes(catalog, options), .removed = catalog.nodes().removed};
+  if (list.nodes.empty()) list.nodes.push_back(options.own_record());
+  return list;
 }
 
 RaftGroupCount group_count(const Catalog& catalog, const NodeOptions& options) {
   if (catalog.groups().groups != 0) return catalog.groups();
   return {.groups = options.groups, .later = options.later_groups};
+}
+
+std::vector<RaftGroupId> groups_in_use(const NodeOptions& options,
+                                       const std::function<bool(RaftGroupId)>& had_leader) {
+  std::vector<RaftGroupId> groups;
+  for (RaftGroupId id(0); id.value() < options.groups; ++id) {
+    if (id.value() < options.first_groups() || had_leader(id)) groups.push_back(id);
+  }
+  return groups;
 }
 
 std::vector<NodeId> replicas_of(const Catalog& catalog, std::span<const NodeRecord> nodes,

@@ -140,7 +140,6 @@ void StateMachine::adopt_level(FeatureLevel level, WallMs at_ms) {
   context.level = level;
   if (parts_.peers != nullptr) parts_.peers->set_version_min(level);
   context.logger.info("group_level", {{"group", context.options.id}, {"level", level}});
-  context.listener.on_level(context.options.id, level);
 }
 
 void StateMachine::create_partition(Index index, PartitionId id, ByteView body) {

@@ -4,9 +4,11 @@
 
 #include <gtest/gtest.h>
 
-#include "../../src/broker/admin/authorization_lease.h"
+#include "../../src/controller/forwarded_batches.h"
 #include "esc/base/prng.h"
-#include "esc/broker/services.h"
+#include "esc/controller/admin_codec.h"
+#include "esc/controller/authorization_lease.h"
+#include "esc/peer/services.h"
 #include "peer/rpc_world.h"
 
 namespace esc::broker {
@@ -23,12 +25,11 @@ struct RelayNode : peer::test::RpcNode {
       : relay(rpc, {.linked = [this](NodeId) { return linked; },
                     .sure = [this](NodeId) { return sure; },
                     .apply_change = [this](AdminCall& call) { here.push_back(&call); },
-                    .reply = [this](AdminCall& call) { replied.push_back(&call); },
-                    .allowed = [this](const AdminCall&) { return allowed; }}) {}
+                    .reply = [this](AdminCall& call) { replied.push_back(&call); }}) {}
 
   // Decodes a message as if node 1 had sent it.
-  std::unique_ptr<AdminCall> accept(std::uint64_t tag, ByteView payload) {
-    return relay.accept({.address = {.node = NodeId(1)}, .service = {kServiceAdmin, tag}}, payload);
+  controller::AdminBatch* accept(std::uint64_t tag, ByteView payload) {
+    return forwarded.accept({.address = {.node = NodeId(1)}, .service = {peer::kServiceAdmin, tag}}, payload);
   }
 
   AdminRelay::View& turn(Nanos later = kMillisecond) {
@@ -45,6 +46,7 @@ struct RelayNode : peer::test::RpcNode {
   std::vector<AdminCall*> here;
   std::vector<AdminCall*> replied;
   AdminRelay relay;
+  controller::ForwardedBatches forwarded{rpc};
 };
 
 catalog::CatalogRequest retention(std::string topic, std::string value = "60000") {
@@ -69,6 +71,7 @@ AdminCall* call_of(std::vector<catalog::CatalogRequest> admin_requests) {
 // A client asks for these at the node, which has had its first turn with them.
 AdminCall* ask(RelayNode& node, std::vector<catalog::CatalogRequest> admin_requests) {
   AdminCall* const call = call_of(std::move(admin_requests));
+  call->still_allowed = [&node] { return node.allowed; };
   node.relay.take(*call, node.view.now);
   node.turn();
   return call;
@@ -78,19 +81,19 @@ AdminCall* ask(RelayNode& node, std::vector<catalog::CatalogRequest> admin_reque
 void apply_change(RelayNode& asker, RelayNode& leader, ErrorCode code, Index index) {
   ASSERT_FALSE(asker.sent.empty());
   const Sent asked = asker.sent.back();
-  ASSERT_EQ(asked.service.kind, kServiceAdmin);
-  const auto call = leader.accept(asked.service.tag, asked.payload);
+  ASSERT_EQ(asked.service.kind, peer::kServiceAdmin);
+  auto* const call = leader.accept(asked.service.tag, asked.payload);
   ASSERT_NE(call, nullptr);
   for (catalog::CatalogRequest& admin_request : call->admin_requests) {
     admin_request.reject(code, code != ErrorCode::none ? "for a reason" : "");
   }
   call->last_index = index;
-  leader.relay.respond(*call);
+  call->complete();
   leader.turn();
   ASSERT_FALSE(leader.sent.empty());
   const Sent answer = leader.sent.back();
   EXPECT_EQ(answer.to.node, NodeId(1));
-  ASSERT_EQ(answer.service.kind, kServiceAdminDone);
+  ASSERT_EQ(answer.service.kind, peer::kServiceAdminDone);
   asker.rpc.on_response({asked.to, answer.service}, answer.payload);
 }
 
@@ -103,7 +106,7 @@ TEST(AdminRelay, a_call_arrives_at_the_leader_with_all_its_orders) {
   ASSERT_EQ(node.sent.size(), 1u);
   EXPECT_EQ(node.sent[0].to.node, NodeId(2));
   RelayNode leader;
-  const auto got = leader.accept(5, node.sent[0].payload);
+  auto* const got = leader.accept(5, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
   EXPECT_TRUE(got->validate_only);
   ASSERT_EQ(got->admin_requests.size(), 2u);
@@ -241,7 +244,7 @@ TEST(AdminRelay, an_old_leader_has_the_time_to_outwait_leases_when_it_has_locked
       ask(node, {{catalog::ChangeUser{.name = "mallory", .locked = catalog::FlagChange::yes}}});
   node.view.leader = NodeId(3);
   node.turn();
-  node.turn(AuthorizationLease::kOver);
+  node.turn(controller::AuthorizationLease::kOver);
   EXPECT_TRUE(node.replied.empty());
   apply_change(node, leader, ErrorCode::none, Index(0));
   node.turn();
@@ -289,7 +292,7 @@ TEST(AdminRelay, without_a_leader_the_client_is_told_after_a_while) {
   node.view.leader = NodeId(0);
   AdminCall* const call = ask(node, {retention("orders")});
   EXPECT_TRUE(node.replied.empty());
-  node.turn(AdminRelay::kLeaderTimeout);
+  node.turn(controller::kLeaderTimeout);
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
   EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::not_controller);
@@ -301,7 +304,7 @@ TEST(AdminRelay, metadata_do_not_wait_long_for_a_topic_on_first_use) {
   call->automatic = true;
   node.relay.take(*call, node.view.now);
   node.turn();
-  node.turn(AdminRelay::kLeaderTimeout);
+  node.turn(controller::kLeaderTimeout);
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
   EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
@@ -342,7 +345,7 @@ TEST(AdminRelay, what_was_refused_here_is_not_asked_of_the_leader) {
   node.turn();
   ASSERT_EQ(node.sent.size(), 1u);
   RelayNode leader;
-  const auto got = leader.accept(1, node.sent[0].payload);
+  auto* const got = leader.accept(1, node.sent[0].payload);
   ASSERT_NE(got, nullptr);
   ASSERT_EQ(got->admin_requests.size(), 1u);
   EXPECT_EQ(got->admin_requests[0].asked, retention("other").asked);
@@ -352,7 +355,7 @@ TEST(AdminRelay, more_orders_than_a_message_has_room_for_go_in_several) {
   RelayNode node;
   RelayNode leader;
   std::vector<catalog::CatalogRequest> admin_requests;
-  for (std::size_t i = 0; i <= AdminRelay::kAdminRequestsMax; ++i)
+  for (std::size_t i = 0; i <= controller::kAdminRequestsMax; ++i)
     admin_requests.push_back(retention(std::to_string(i)));
   admin_requests.push_back(retention("large", std::string(2'000'000, '1')));
   AdminCall* const call = ask(node, std::move(admin_requests));
@@ -364,7 +367,7 @@ TEST(AdminRelay, more_orders_than_a_message_has_room_for_go_in_several) {
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
   EXPECT_EQ(node.sent.size(), 2u);
-  EXPECT_EQ(call->admin_requests[AdminRelay::kAdminRequestsMax].outcome.code, ErrorCode::none);
+  EXPECT_EQ(call->admin_requests[controller::kAdminRequestsMax].outcome.code, ErrorCode::none);
   EXPECT_EQ(call->admin_requests.back().outcome.code, ErrorCode::not_controller);
 }
 
@@ -394,7 +397,7 @@ TEST(AdminRelay, a_leader_takes_a_limited_number_of_calls_of_others) {
   RelayNode node;
   ask(node, {retention("orders")});
   RelayNode leader;
-  for (std::size_t i = 0; i < AdminRelay::kForOthersMax; ++i)
+  for (std::size_t i = 0; i < controller::ForwardedBatches::kBatchesMax; ++i)
     ASSERT_NE(leader.accept(i, node.sent[0].payload), nullptr);
   EXPECT_EQ(leader.accept(1, node.sent[0].payload), nullptr);
 }
@@ -404,9 +407,9 @@ TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
   ask(node, {retention("orders"), creation("new")});
   const std::vector<std::byte> asked = node.sent[0].payload;
   RelayNode leader;
-  const auto got = leader.accept(node.sent[0].service.tag, asked);
+  auto* const got = leader.accept(node.sent[0].service.tag, asked);
   ASSERT_NE(got, nullptr);
-  leader.relay.respond(*got);
+  got->complete();
   leader.turn();
   const std::vector<std::byte> answer = leader.sent[0].payload;
   for (std::size_t bytes = 0; bytes < answer.size(); ++bytes) {
@@ -422,10 +425,10 @@ TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
       broken[prng.next() % broken.size()] = static_cast<std::byte>(prng.next());
     broken.resize(broken.size() - prng.next() % 3);
     RelayNode fresh;
-    const auto decoded = fresh.accept(1, broken);
+    auto* const decoded = fresh.accept(1, broken);
     if (decoded == nullptr) continue;
     EXPECT_LE(decoded->admin_requests.size(), 2u);
-    fresh.relay.respond(*decoded);
+    decoded->complete();
   }
 }
 

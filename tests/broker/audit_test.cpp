@@ -177,7 +177,7 @@ TEST_F(AuditInTopic, what_another_node_sends_twice_is_stored_once) {
   writer.number(partition.id.value());
   writer.blob(builder.finish());
   for (std::uint64_t tag = 1; tag <= 3; ++tag) {
-    world.broker->on_service(partition.group, NodeId(2), {.kind = kServiceAudit, .tag = tag}, payload);
+    world.broker->on_service(partition.group, NodeId(2), {.kind = peer::kServiceAudit, .tag = tag}, payload);
     world.turn_for(10 * kMillisecond);
   }
   EXPECT_TRUE(has(2));

@@ -1,5 +1,5 @@
 // Clients that may do only what rules allow: what is not for everybody, and how rules change.
-#include "../../src/broker/admin/admin_call.h"
+#include "../../src/broker/admin/controller_client.h"
 #include "esc/wire/api/alter_configs.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/delete_topics.h"

@@ -1,5 +1,4 @@
 #include "../../src/broker/admin/catalog_age.h"
-#include "../../src/broker/admin/catalog_progress.h"
 
 #include <gtest/gtest.h>
 
@@ -45,17 +44,6 @@ TEST(CatalogAge, an_election_changes_nothing_and_a_second_without_a_leader_does)
   EXPECT_TRUE(look(9 * kSecond, false, false)) << "there is nobody who knows more";
   EXPECT_FALSE(look(10 * kSecond, true, false));
   EXPECT_TRUE(look(11 * kSecond, true, true));
-}
-
-TEST(CatalogProgress, a_node_that_does_not_speak_is_waited_for_once) {
-  CatalogProgress news;
-  news.hear(NodeId(2), Index(4));
-  EXPECT_TRUE(news.has(NodeId(2), Index(4), kSecond, kSecond));
-  EXPECT_FALSE(news.has(NodeId(2), Index(5), kSecond, kSecond));
-  EXPECT_TRUE(news.has(NodeId(2), Index(5), kSecond, kSecond + CatalogProgress::kTimeout));
-  EXPECT_TRUE(news.has(NodeId(2), Index(6), 2 * kSecond, 2 * kSecond)) << "it has had its chance";
-  news.hear(NodeId(2), Index(6));
-  EXPECT_FALSE(news.has(NodeId(2), Index(7), 3 * kSecond, 3 * kSecond));
 }
 
 }  // namespace

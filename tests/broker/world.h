@@ -15,7 +15,7 @@
 #include "esc/base/byte_codec.h"
 #include "esc/broker/broker.h"
 #include "esc/broker/lifecycle.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 #include "esc/sim/clock.h"
 #include "esc/sim/disk.h"
 #include "esc/sim/file_system.h"
@@ -139,7 +139,7 @@ struct World final : replica::RaftGroupOwner, Router {
     writer.number(std::uint32_t{3});
     writer.number(kFeatureLevelFirst.value());
     writer.number(std::int64_t{0});
-    broker->on_service(RaftGroupId(0), NodeId(2), {.kind = kServiceLevels, .tag = 0}, told);
+    broker->on_service(RaftGroupId(0), NodeId(2), {.kind = peer::kServiceLevels, .tag = 0}, told);
   }
 
   void open_group(RaftGroupId id, std::uint32_t voters) {

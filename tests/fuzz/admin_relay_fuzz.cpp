@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "../../src/broker/admin/admin_relay.h"
+#include "../../src/controller/forwarded_batches.h"
 #include "peer/rpc_world.h"
 
 namespace esc::broker {
@@ -24,6 +25,15 @@ struct Node : peer::test::RpcNode {
                     .apply_change = [](AdminCall&) {},
                     .reply = [this](AdminCall&) { replied = true; }}};
 
+  controller::ForwardedBatches forwarded{rpc};
+  AdminCall call;
+
+  void ask(const controller::AdminBatch& batch) {
+    call.admin_requests = batch.admin_requests;
+    call.validate_only = batch.validate_only;
+    relay.take(call, 0);
+    turn();
+  }
   void turn() {
     relay.do_work({.now = 1, .leader = NodeId(2), .leading = false, .shutting_down = false, .known = kAll});
   }
@@ -39,17 +49,16 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const ByteView admin_requests = rest.subspan(2, bytes);
   const ByteView outcomes = rest.subspan(2 + bytes);
   Node leader;
-  const auto call = leader.relay.accept({}, admin_requests);
-  if (call == nullptr) return 0;
+  const auto* const batch = leader.forwarded.accept({}, admin_requests);
+  if (batch == nullptr) return 0;
   Node asker;
-  asker.relay.take(*call, 0);
-  asker.turn();
+  asker.ask(*batch);
+  const AdminCall* const call = &asker.call;
   const std::vector<std::byte> first = asker.sent.at(0).payload;
-  const auto again = leader.relay.accept({}, first);
+  const auto* const again = leader.forwarded.accept({}, first);
   require(again != nullptr && again->admin_requests.size() == call->admin_requests.size());
   Node other;
-  other.relay.take(*again, 0);
-  other.turn();
+  other.ask(*again);
   require(other.sent.at(0).payload == first);
   asker.respond_to(asker.sent.at(0), outcomes);
   // What can be done twice is asked again when the other node does not lead any more; all else is settled.

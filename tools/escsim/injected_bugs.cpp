@@ -344,7 +344,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
             options) { options.broker.injected_bug = broker::InjectedBug::groups_not_saved; }},
     {"nodes_changed_early", "a membership change is acknowledged when it is proposed", 60,
      [](shard::ShardOptions& options) {
-       options.broker.injected_bug = broker::InjectedBug::nodes_changed_early;
+       options.broker.controller_bug = controller::InjectedBug::nodes_changed_early;
      }},
     {"deleted_partitions_stay", "Raft groups keep the partitions of a deleted topic", 60,
      [](shard::ShardOptions& options) {
@@ -500,7 +500,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 400,
      .apply =
          [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::last_change_forgotten;
+           options.broker.controller_bug = controller::InjectedBug::last_change_forgotten;
          },
      .surround = lose_offices},
     {.name = "forced_start_loses",
@@ -528,7 +528,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 200,
      .apply =
          [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::revoked_early;
+           options.broker.controller_bug = controller::InjectedBug::revoked_early;
          },
      .nodes = 3,
      .age = Age::secured,
@@ -572,7 +572,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 30,
      .apply =
          [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::half_a_change;
+           options.broker.controller_bug = controller::InjectedBug::half_a_change;
          },
      .age = Age::secured},
     {.name = "nonce_by_suffix",
@@ -588,7 +588,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 30,
      .apply =
          [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::level_raised_early;
+           options.broker.controller_bug = controller::InjectedBug::level_raised_early;
          },
      .age = Age::upgraded},
     of_transactions<txn::InjectedBug::end_before_commit>(

@@ -18,6 +18,10 @@ struct NodeRecord {
   std::uint16_t peer_port = 0;
   std::string rack{};
   bool leaving = false;  // being decommissioned; the record is deleted once the node has left all Raft groups
+  [[nodiscard]] bool has_addresses_of(const NodeRecord& other) const {
+    return host == other.host && port == other.port && peer_host == other.peer_host &&
+           peer_port == other.peer_port;
+  }
   bool operator==(const NodeRecord&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.node, self.host, self.port, self.peer_host, self.peer_port, self.rack, self.leaving);

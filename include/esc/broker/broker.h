@@ -13,13 +13,18 @@
 #include "esc/peer/rpc.h"
 #include "esc/replica/raft_group_observer.h"
 
+namespace esc::controller {
+class CommittedCatalog;
+class Controller;
+}  // namespace esc::controller
+
 namespace esc::broker {
 
 class AuditTopic;
 class Canaries;
+class CatalogFollower;
 class Clients;
-class CommittedCatalog;
-class Controller;
+class ControllerClient;
 class Coordinators;
 class Fetches;
 class FetchSessions;
@@ -29,6 +34,7 @@ class LeaderHints;
 class LimitSurvey;
 class Authenticator;
 class MetadataReceiver;
+class NodeLiveness;
 class ProduceQueue;
 class ProducerIds;
 class Quotas;
@@ -62,7 +68,6 @@ class Broker final : public replica::RaftGroupObserver {
                                            ByteView command) override;
   void on_branch_ended(RaftGroupId group, Index index, WallMs timestamp, std::int64_t producer,
                        txn::Verdict verdict) override;
-  void on_level(RaftGroupId group, FeatureLevel level) override;
   void save_metadata(RaftGroupId group, std::vector<std::byte>& out) override;
   void begin_saving_metadata(RaftGroupId group, StateRecords& out, bool everything) override;
   [[nodiscard]] bool save_some_metadata(RaftGroupId group) override;
@@ -80,9 +85,10 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] Authenticator& authenticator() { return *authenticator_; }
   [[nodiscard]] Quotas& quotas() { return *quotas_; }
   [[nodiscard]] peer::Rpc& rpc();
-  // Only the controller's core may use these two. The controller exists once Raft group 0 is open.
-  [[nodiscard]] const CommittedCatalog& committed_catalog() const { return *committed_catalog_; }
-  [[nodiscard]] Controller& controller() { return *controller_; }
+  // Only the controller's core may use these three. The last two exist once Raft group 0 is open.
+  [[nodiscard]] const controller::CommittedCatalog& committed_catalog() const { return *committed_catalog_; }
+  [[nodiscard]] const controller::Controller& controller() const { return *controller_; }
+  [[nodiscard]] CatalogFollower& catalog_follower() { return *catalog_follower_; }
   [[nodiscard]] Coordinators& coordinators() { return *coordinators_; }
   [[nodiscard]] Transactions& transactions() { return *transactions_; }
   [[nodiscard]] CatalogWaiters& catalog_waiters() { return *catalog_waiters_; }
@@ -102,15 +108,19 @@ class Broker final : public replica::RaftGroupObserver {
   void announce_leader(RaftGroupId group, NodeId leader, Term term);
   // Passes a service request or notification to its handler (services.h).
   void serve(replica::RaftGroup& group, const peer::RpcCaller& caller, ByteView payload);
-  void serve_controller(const peer::RpcCaller& caller, ByteView payload);
+  std::uint32_t do_controller_work(Nanos now);
 
   CoreContext context_;
   std::unique_ptr<ServiceRouter> service_router_;
   std::unique_ptr<Quotas> quotas_;
   RequestManager request_manager_;
   std::unique_ptr<Authenticator> authenticator_;
-  std::unique_ptr<CommittedCatalog> committed_catalog_;
-  std::unique_ptr<Controller> controller_;
+  std::unique_ptr<controller::CommittedCatalog> committed_catalog_;
+  // The next four are null on other cores than the controller's.
+  std::unique_ptr<controller::Controller> controller_;
+  std::unique_ptr<CatalogFollower> catalog_follower_;
+  std::unique_ptr<ControllerClient> controller_client_;
+  std::unique_ptr<NodeLiveness> node_liveness_;
   std::unique_ptr<Coordinators> coordinators_;
   std::unique_ptr<Transactions> transactions_;
   std::unique_ptr<CatalogWaiters> catalog_waiters_;

@@ -70,7 +70,7 @@ class CoreContext {
   [[nodiscard]] bool is_secured() const;
   // Returns true if this core may rely on its copy of the users and ACLs. If is_secured() is true, the node
   // needs an unexpired lease for this. A lease is a time-limited confirmation that the copy is up to date
-  // (src/broker/admin/authorization_lease.h).
+  // (include/esc/controller/authorization_lease.h).
   [[nodiscard]] bool knows_authorization() const {
     return !is_secured() || env_.clock.since_boot() < authorization_known_until_;
   }

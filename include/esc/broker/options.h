@@ -15,6 +15,7 @@
 #include "esc/catalog/command.h"
 #include "esc/catalog/node_options.h"
 #include "esc/catalog/raft_group_sizing.h"
+#include "esc/controller/injected_bug.h"
 #include "esc/coord/coordinator.h"
 #include "esc/obs/log.h"
 #include "esc/txn/options.h"
@@ -39,19 +40,14 @@ enum class InjectedBug : std::uint8_t {
   produce_without_commit,    // acknowledges records before they are committed
   added_group_uninformed,    // does not pass the catalog to a Raft group that opens at run time
   groups_not_saved,          // omits consumer groups from checkpoints
-  nodes_changed_early,       // acknowledges a membership change before it is committed
   deleted_partitions_stay,   // keeps the partitions of a deleted topic
-  level_raised_early,        // raises the feature level without checking node support
   fetch_parts_overlap,       // overlaps the records of two partitions in a Fetch buffer
   session_misses_change,     // does not notify a fetch session of changes to its first partition
   own_clock_decides,         // checks timestamps against the local clock alone
-  last_change_forgotten,     // a deposed controller assumes that its last change failed
   lease_from_response,       // starts the authorization lease at the response, not at the request
-  revoked_early,             // acknowledges a revocation before it takes effect on all nodes
   old_acls_stay,             // keeps using a principal's ACLs after they change
   parked_fetch_unchecked,    // does not authorize a Fetch again after it has waited
   allow_before_deny,         // gives ALLOW precedence over DENY
-  half_a_change,             // loses some of the ACLs that one request creates
   nonce_by_suffix,           // accepts a SCRAM nonce if only its suffix matches
   join_not_awaited,          // acknowledges a transactional batch before the coordinator knows of it
   stable_is_high_watermark,  // serves open transactions to read_committed consumers
@@ -136,6 +132,7 @@ struct BrokerOptions : catalog::NodeOptions {
   coord::Options groups_options;  // consumer group options
   txn::Options transactions;
   BugInjection<InjectedBug> injected_bug;
+  BugInjection<controller::InjectedBug> controller_bug;
 
   // Returns the size of a table that is indexed by Raft group id and includes those that may be added.
   [[nodiscard]] std::uint32_t groups_capacity() const { return std::max(groups, catalog::kRaftGroupsMax); }

@@ -45,6 +45,8 @@ class RaftGroupTable {
   [[nodiscard]] NodeId leader(RaftGroupId id) const {
     return id.value() < size() ? groups_[id.value()].leader : NodeId(0);
   }
+  // Returns true if this node has seen a leader of the Raft group since it started.
+  [[nodiscard]] bool had_leader(RaftGroupId id) const { return groups_[id.value()].last_leader != NodeId(0); }
   // Returns a counter of changes to the cores.
   [[nodiscard]] std::uint64_t cores_version() const { return cores_version_; }
 

@@ -58,6 +58,11 @@ struct NodeOptions {
 
   // Returns the number of Raft groups that were created at bootstrap. Only these store consumer groups.
   [[nodiscard]] std::uint32_t first_groups() const { return groups - later_groups; }
+  // Returns this node's record from the configuration file, or one without addresses if it is not listed.
+  [[nodiscard]] NodeRecord own_record() const {
+    const auto own = std::ranges::find(nodes, node, &NodeRecord::node);
+    return own == nodes.end() ? NodeRecord{.node = node} : *own;
+  }
   // Returns the value of a key of the configuration file, or an empty string for an unknown key.
   [[nodiscard]] std::string_view of_file(std::string_view key) const {
     const auto found = std::ranges::find(file_settings, key, &FileSetting::key);

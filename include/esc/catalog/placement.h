@@ -1,6 +1,7 @@
 // Decides which nodes have a replica of each Raft group. At present, every node has a replica of all of them.
 #pragma once
 
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -9,12 +10,20 @@
 
 namespace esc::catalog {
 
-// Returns the node list of the catalog, or that of the configuration file if the catalog has none. A single
-// node that the file does not list has no addresses in the result.
+// Returns the nodes of the catalog, or those of the configuration file if the catalog has none. The result is
+// empty for a single node that the file does not list.
+[[nodiscard]] const std::vector<NodeRecord>& listed_nodes(const Catalog& catalog, const NodeOptions& options);
+// Returns a copy of that list. It also includes an unlisted single node, without addresses.
 [[nodiscard]] NodeList nodes_of(const Catalog& catalog, const NodeOptions& options);
 
 // Returns the cluster's number of Raft groups. This node may not have opened its replicas of all of them yet.
 [[nodiscard]] RaftGroupCount group_count(const Catalog& catalog, const NodeOptions& options);
+
+// Returns the Raft groups that can receive new partitions. A Raft group that was added to a running cluster
+// starts only after all nodes have opened their replicas of it. Such a Raft group is excluded until it has
+// elected its first leader.
+[[nodiscard]] std::vector<RaftGroupId> groups_in_use(const NodeOptions& options,
+                                                     const std::function<bool(RaftGroupId)>& had_leader);
 
 // Returns the nodes that have a replica of the Raft group, with the most preferred leader first. By default,
 // the preferred leaders are assigned to the Raft groups round-robin.

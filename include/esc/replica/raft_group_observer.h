@@ -41,8 +41,6 @@ class RaftGroupObserver {
   // Called when a committed entry ends the producer's transaction in this Raft group.
   virtual void on_branch_ended(RaftGroupId, Index, WallMs /*timestamp*/, std::int64_t /*producer*/,
                                txn::Verdict) {}
-  // Called when the Raft group adopts a feature level, also during replay and when it loads a checkpoint.
-  virtual void on_level(RaftGroupId, FeatureLevel) {}
   // save_metadata() serializes, for a checkpoint, the state that the observer has built from the callbacks
   // above. load_metadata() restores that state.
   virtual void save_metadata(RaftGroupId group, std::vector<std::byte>& out) = 0;

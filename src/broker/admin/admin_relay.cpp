@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "../core/waiting_calls.h"
-#include "admin_codec.h"
-#include "authorization_lease.h"
-#include "esc/broker/services.h"
+#include "esc/controller/admin_codec.h"
+#include "esc/controller/authorization_lease.h"
+#include "esc/peer/services.h"
 
 namespace esc::broker {
 namespace {
@@ -19,7 +19,7 @@ bool open(const catalog::CatalogRequest& admin_request) {
 
 // Automatic topic creation gets a short timeout, because clients do not wait 30 seconds for Metadata.
 Nanos response_timeout(const AdminCall& call) {
-  return call.automatic ? AdminRelay::kLeaderTimeout : AdminRelay::kResponseTimeout;
+  return call.automatic ? controller::kLeaderTimeout : AdminRelay::kResponseTimeout;
 }
 
 // Returns how long to wait for a deposed leader. It no longer receives progress reports, so it responds to a
@@ -30,18 +30,12 @@ Nanos final_response_timeout(const AdminCall& call) {
         return std::holds_alternative<catalog::ChangeUser>(admin_request.asked) ||
                std::holds_alternative<catalog::RemoveUser>(admin_request.asked);
       });
-  return AdminRelay::kFinalResponseTimeout + (of_users ? AuthorizationLease::kOver : 0);
+  return AdminRelay::kFinalResponseTimeout + (of_users ? controller::AuthorizationLease::kOver : 0);
 }
 
 void settle(catalog::CatalogRequest& admin_request, wire::ErrorCode code, std::string message) {
   admin_request.reject(code, std::move(message));
   admin_request.settled = true;
-}
-
-void settle_all(AdminCall& call, wire::ErrorCode code, std::string_view message) {
-  for (catalog::CatalogRequest& admin_request : call.admin_requests) {
-    if (open(admin_request)) settle(admin_request, code, std::string(message));
-  }
 }
 
 // Encodes as many unsettled requests as fit into one message. Rejects any that is too large to forward.
@@ -55,7 +49,7 @@ std::vector<std::byte> encode_admin_requests(AdminCall& call) {
     if (!open(admin_request)) continue;
     one.clear();
     ByteWriter of_one(one);
-    broker::encode(admin_request.asked, of_one);
+    controller::encode(admin_request.asked, of_one);
     if (one.size() > kPayloadBytesMax / 2) {
       settle(
           admin_request, wire::ErrorCode::not_controller,
@@ -63,7 +57,7 @@ std::vector<std::byte> encode_admin_requests(AdminCall& call) {
       continue;
     }
     if (payload.size() + one.size() > kPayloadBytesMax ||
-        call.requested_changes == AdminRelay::kAdminRequestsMax)
+        call.requested_changes == controller::kAdminRequestsMax)
       break;
     writer.bytes(one);
     ++call.requested_changes;
@@ -74,11 +68,10 @@ std::vector<std::byte> encode_admin_requests(AdminCall& call) {
 }  // namespace
 
 void AdminRelay::take(AdminCall& call, Nanos now) {
-  for (catalog::CatalogRequest& admin_request : call.admin_requests)
-    admin_request.settled = admin_request.settled || admin_request.outcome.code != wire::ErrorCode::none;
+  call.settle_rejected();
   call.asked = NodeId(0);
   call.ask_at = now;
-  call.find_until = now + kLeaderTimeout;
+  call.find_until = now + controller::kLeaderTimeout;
   call.deadline = now + response_timeout(call);
   waiting_.push_back(call);
 }
@@ -93,7 +86,7 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
   if (call.asked != NodeId(0) && (view.shutting_down || should_stop_waiting(call, view)))
     lost(call, view.now);
   if (view.shutting_down)
-    settle_all(call, wire::ErrorCode::not_controller, "this node is shutting down; retry on another node");
+    call.settle_all(wire::ErrorCode::not_controller, "this node is shutting down; retry on another node");
   if (std::ranges::none_of(call.admin_requests, open)) {
     const bool patient = view.now < call.deadline && !view.shutting_down;
     if (call.last_index > view.known && patient) return false;
@@ -103,12 +96,12 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
   }
   if (call.asked != NodeId(0)) {
     if (view.now >= call.deadline)
-      settle_all(call, wire::ErrorCode::request_timed_out,
-                 "the controller did not respond in time; check whether the change was applied");
+      call.settle_all(wire::ErrorCode::request_timed_out,
+                      "the controller did not respond in time; check whether the change was applied");
     return false;
   }
-  if (!hooks_.allowed(call)) {
-    reject_outdated(call);
+  if (!call.still_allowed()) {
+    call.reject_outdated();
     return false;
   }
   if (view.leading) {
@@ -116,8 +109,8 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
     return true;
   }
   if (view.now >= call.find_until) {
-    settle_all(call, wire::ErrorCode::not_controller,
-               "no controller accepted the change in time; run esctl cluster status, then retry");
+    call.settle_all(wire::ErrorCode::not_controller,
+                    "no controller accepted the change in time; run esctl cluster status, then retry");
   } else if (view.leader != NodeId(0) && view.now >= call.ask_at) {
     ask(call, view);
   }
@@ -142,7 +135,7 @@ void AdminRelay::ask(AdminCall& call, const View& view) {
   if (call.requested_changes == 0) return;
   // advance() handles a missing response, because the reaction depends on the requests.
   const auto tag = rpc_.call_once({catalog::kCatalogGroup, view.leader},
-                                  {.kind = kServiceAdmin, .timeout = response_timeout(call)}, payload,
+                                  {.kind = peer::kServiceAdmin, .timeout = response_timeout(call)}, payload,
                                   [this, &call](std::optional<peer::RpcResponse> response) {
                                     if (response) on_outcomes(call, response->payload);
                                   });
@@ -161,7 +154,7 @@ void AdminRelay::lost(AdminCall& call, Nanos now) {
   rpc_.cancel(call.tag);
   call.asked = NodeId(0);
   call.ask_at = now;
-  call.find_until = now + kLeaderTimeout;
+  call.find_until = now + controller::kLeaderTimeout;
   std::size_t left = call.requested_changes;
   for (catalog::CatalogRequest& admin_request : call.admin_requests) {
     if (left == 0) return;
@@ -178,7 +171,7 @@ void AdminRelay::on_outcomes(AdminCall& call, ByteView payload) {
   const Index index(reader.number<std::uint64_t>());
   std::vector<catalog::AdminOutcome> outcomes;
   while (!reader.failed() && !reader.at_end() && outcomes.size() < call.requested_changes)
-    outcomes.push_back(decode_outcome(reader));
+    outcomes.push_back(controller::decode_outcome(reader));
   if (!reader.at_end() || outcomes.size() != call.requested_changes) return;  // the call will time out
   const bool sure = hooks_.sure(call.asked);
   call.asked = NodeId(0);
@@ -197,36 +190,6 @@ void AdminRelay::on_outcomes(AdminCall& call, ByteView payload) {
     admin_request.outcome = std::move(told);
     admin_request.settled = true;
   }
-}
-
-// --- at the leader --------------------------------------------------------------------------------------
-
-std::unique_ptr<AdminCall> AdminRelay::accept(const peer::RpcCaller& caller, ByteView payload) {
-  if (for_others_ == kForOthersMax) return nullptr;
-  auto call = std::make_unique<AdminCall>();
-  ByteReader reader(payload);
-  call->validate_only = reader.number<std::uint8_t>() != 0;
-  while (!reader.at_end()) {
-    std::optional<catalog::CatalogRequest> admin_request = decode_admin_request(reader);
-    if (!admin_request || call->admin_requests.size() == kAdminRequestsMax) return nullptr;
-    call->admin_requests.push_back(*std::move(admin_request));
-  }
-  if (call->admin_requests.empty()) return nullptr;
-  call->forwarder = caller;
-  ++for_others_;
-  return call;
-}
-
-void AdminRelay::respond(const AdminCall& call) {
-  ESC_ASSERT(for_others_ > 0);
-  --for_others_;
-  std::vector<std::byte> response;
-  ByteWriter writer(response);
-  writer.number(call.last_index.value());
-  for (const catalog::CatalogRequest& admin_request : call.admin_requests)
-    encode(admin_request.outcome, writer);
-  // If the response is lost, the other node retries or reports an unknown outcome.
-  rpc_.respond(*call.forwarder, response);
 }
 
 }  // namespace esc::broker

@@ -9,8 +9,7 @@
 // configuration changes. The others fail with REQUEST_TIMED_OUT (7), because their outcome is unknown.
 //
 // Threading: the core of Raft group 0. The class does no I/O itself, but uses peer::Rpc, Hooks and View.
-// Memory: local calls belong to their requests. The leader accepts at most kForOthersMax forwarded calls at a
-// time.
+// Memory: the calls belong to their requests.
 #pragma once
 
 #include <functional>
@@ -24,13 +23,10 @@ namespace esc::broker {
 
 class AdminRelay {
  public:
-  static constexpr Nanos kLeaderTimeout = 2 * kSecond;     // for finding a leader of Raft group 0
   static constexpr Nanos kResponseTimeout = 30 * kSecond;  // for the response of a connected leader
   static constexpr Nanos kFinalResponseTimeout =
       3 * kSecond;  // The timeout for the response of a deposed leader, which may be stalled.
   static constexpr Nanos kAskAgainAfter = 20 * kMillisecond;
-  static constexpr std::size_t kAdminRequestsMax = 1000;  // per message
-  static constexpr std::size_t kForOthersMax = 256;
 
   // Callbacks into the rest of the broker.
   struct Hooks {
@@ -40,8 +36,6 @@ class AdminRelay {
     std::function<bool(NodeId)> sure;
     std::function<void(AdminCall&)> apply_change;  // applies the call locally, if this node leads
     std::function<void(AdminCall&)> reply;         // called when all outcomes are final
-    // Returns true if the client is still authorized for the call.
-    std::function<bool(const AdminCall&)> allowed = [](const AdminCall&) { return true; };
   };
   struct View {
     Nanos now = 0;
@@ -59,13 +53,6 @@ class AdminRelay {
   void take(AdminCall& call, Nanos now);
   std::uint32_t do_work(const View& view);
 
-  // --- at the leader ---
-  //
-  // Decodes a kServiceAdmin message. The caller applies the call and then passes it to respond(). Returns
-  // null if the message is malformed or too many calls are pending.
-  [[nodiscard]] std::unique_ptr<AdminCall> accept(const peer::RpcCaller& caller, ByteView payload);
-  void respond(const AdminCall& call);
-
  private:
   // Returns true if the relay has finished with the call.
   [[nodiscard]] bool advance(AdminCall& call, const View& view);
@@ -81,7 +68,6 @@ class AdminRelay {
   Hooks hooks_;
   IntrusiveList<AdminCall> waiting_;
   Nanos last_now_ = 0;
-  std::size_t for_others_ = 0;  // the number of accepted calls that await respond()
 };
 
 }  // namespace esc::broker

@@ -4,10 +4,10 @@
 #include <string>
 
 #include "../produce/producer_ids.h"
-#include "admin_call.h"
+#include "controller_client.h"
 #include "esc/base/byte_codec.h"
 #include "esc/base/text.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::broker {
@@ -18,7 +18,7 @@ constexpr Nanos kAuditBatchEvery = 100 * kMillisecond;
 constexpr std::size_t kAuditBatchBytes = 32 * kKiB;
 constexpr Nanos kAuditTopicMadeAgainAfter = 5 * kSecond;
 constexpr peer::RpcMethod kStoreAuditBatch{
-    .kind = kServiceAudit, .timeout = 5 * kSecond, .resend_after = 500 * kMillisecond};
+    .kind = peer::kServiceAudit, .timeout = 5 * kSecond, .resend_after = 500 * kMillisecond};
 constexpr std::size_t kAuditStoringMax = 256;
 
 // The initial retention. Operators can change it as for any topic.

@@ -4,28 +4,23 @@
 
 #include "../core/every_core.h"
 #include "esc/base/byte_codec.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 
 namespace esc::broker {
 namespace {
 
 // A lease counts from its request, so each attempt is a new call. A later response would be useless.
-constexpr peer::RpcMethod kRenewLease{.kind = kServiceLease, .timeout = AuthorizationLease::kLasts};
-constexpr std::size_t kLeaseRequestsMax = 256;
+constexpr peer::RpcMethod kRenewLease{.kind = peer::kServiceLease,
+                                      .timeout = controller::AuthorizationLease::kLasts};
 
 }  // namespace
 
-void AuthorizationWatch::do_work() {
-  if (group_.leading() && group_.term() != term_) {
-    term_ = group_.term();
-    given_.begin_term(context_.env().clock.since_boot());
-  }
+void AuthorizationWatch::do_work(Index sent) {
   // Hold a lease in observe mode too, so that clients need not wait when enforcement begins.
   const bool needs_lease =
       context_.is_secured() || context_.options().authorization == catalog::AuthorizationMode::observe;
   if (needs_lease && context_.cluster().level() >= FeatureLevel(3)) ask();
-  confirm();
-  if (lease_.extend(master_.applied())) {
+  if (lease_.extend(sent)) {
     notify_every_core(context_.router(), [until = lease_.until()](CoreContext& target) {
       target.set_authorization_known_until(until);
     });
@@ -38,7 +33,7 @@ void AuthorizationWatch::ask() {
   const auto done = [this, now](std::optional<peer::RpcResponse> response) {
     if (response) on_response(now, response->payload);
   };
-  if (rpc_.call_once({.group = group_.id()}, kRenewLease, {}, done)) lease_.asked(now);
+  if (rpc_.call_once({.group = catalog::kCatalogGroup}, kRenewLease, {}, done)) lease_.asked(now);
 }
 
 void AuthorizationWatch::on_response(Nanos asked_at, ByteView payload) {
@@ -47,35 +42,6 @@ void AuthorizationWatch::on_response(Nanos asked_at, ByteView payload) {
   if (!reader.at_end()) return;
   const bool is_injected = context_.options().injected_bug == InjectedBug::lease_from_response;
   lease_.granted(is_injected ? context_.env().clock.since_boot() : asked_at, newest);
-}
-
-// --- at the leader ---------------------------------------------------------------------------------
-
-void AuthorizationWatch::on_request(const peer::RpcCaller& caller) {
-  if (!group_.leading() || arrived_.size() >= kLeaseRequestsMax) return;
-  given_.asked_by(caller.address.node, context_.env().clock.since_boot());
-  arrived_.push_back(caller);
-}
-
-// Runs one leadership confirmation at a time. Requests that arrive during it must wait for the next one.
-void AuthorizationWatch::confirm() {
-  if (confirming_ || arrived_.empty()) return;
-  confirming_ = true;
-  confirming_for_ = std::exchange(arrived_, {});
-  led_.context = this;
-  led_.done = [](replica::CommitWaiter& waiter, Errc code) {
-    static_cast<AuthorizationWatch*>(waiter.context)->confirmed(code == Errc::ok);
-  };
-  group_.confirm_leadership(led_);
-}
-
-void AuthorizationWatch::confirmed(bool leads) {
-  confirming_ = false;
-  const std::vector<peer::RpcCaller> callers = std::exchange(confirming_for_, {});
-  if (!leads) return;  // the nodes will ask the new leader
-  std::vector<std::byte> response;
-  ByteWriter(response).number(master_.applied().value());
-  for (const peer::RpcCaller& caller : callers) rpc_.respond(caller, response);
 }
 
 }  // namespace esc::broker

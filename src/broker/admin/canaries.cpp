@@ -7,7 +7,8 @@
 #include "../core/every_core.h"
 #include "../core/waiting_calls.h"
 #include "../produce/produce_queue.h"
-#include "esc/catalog/validation.h"
+#include "controller_client.h"
+#include "esc/catalog/placement.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/record_batch.h"
 
@@ -162,10 +163,10 @@ bool Canaries::finished(CanaryCall& call, Nanos now) {
 void Canaries::make_partitions(Nanos now) {
   if (making_ || now < make_again_at_ || !context_.cluster().current()) return;
   const TopicView* const topic = context_.cluster().find(wire::kCanaryTopic);
-  const auto missing =
-      static_cast<std::int32_t>(std::ranges::count_if(groups_in_use(context_), [topic](RaftGroupId group) {
-        return canary_partition(topic, group) == nullptr;
-      }));
+  const auto in_use = catalog::groups_in_use(
+      context_.options(), [this](RaftGroupId id) { return context_.router().group_table().had_leader(id); });
+  const auto missing = static_cast<std::int32_t>(std::ranges::count_if(
+      in_use, [topic](RaftGroupId group) { return canary_partition(topic, group) == nullptr; }));
   if (missing == 0) return;  // the Raft group has only just started
   auto call = std::make_unique<AdminCall>();
   call->automatic = true;

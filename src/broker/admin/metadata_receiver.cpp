@@ -21,8 +21,8 @@ raft::Configuration staying_nodes(const ClusterView& cluster) {
 }  // namespace
 
 void MetadataReceiver::receive(MetadataCall& call) {
-  const MetadataChange& change = *call.shared;
-  if (change.whole) {
+  const catalog::Update& change = *call.shared;
+  if (change.is_snapshot) {
     const Status status = context_.cluster().load(change.bytes);
     ESC_ASSERT_MSG(status.has_value(), "cannot decode the catalog that this process encoded");
     adopt_settings();

@@ -1,6 +1,6 @@
 // Applies changes of the catalog (the cluster metadata) to one core's cluster view, options and Raft groups.
-// The Controller sends each change as a MetadataCall. The receiver replies when the Raft groups that this
-// core leads have committed the resulting partition changes.
+// The CatalogFollower sends each change as a MetadataCall. The receiver replies when the Raft groups that
+// this core leads have committed the resulting partition changes.
 //
 // Threading: the broker's core.
 #pragma once
@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "budget_publisher.h"
-#include "committed_catalog.h"
 #include "esc/broker/core_context.h"
+#include "esc/catalog/feed.h"
 #include "reconciler.h"
 
 namespace esc::broker {
@@ -19,7 +19,7 @@ class Clients;
 
 // Delivers one change to one core.
 struct MetadataCall : Call {
-  const MetadataChange* shared = nullptr;
+  const catalog::Update* shared = nullptr;
   std::uint64_t version = 0;  // the receiving core's Reconciler::version() after the change
 };
 

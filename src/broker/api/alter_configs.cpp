@@ -5,7 +5,6 @@
 #include <map>
 #include <set>
 
-#include "../admin/controller.h"
 #include "../core/access.h"
 #include "../requests/authentication.h"
 #include "../requests/respond.h"

@@ -3,7 +3,7 @@
 
 #include <limits>
 
-#include "../admin/controller.h"
+#include "../admin/controller_client.h"
 #include "../requests/respond.h"
 #include "handlers.h"
 
@@ -11,7 +11,7 @@ namespace esc::broker {
 namespace {
 
 bool is_port(std::int32_t port);
-void node_change_done(Broker& broker, const NodeChangeRequest& admin_request);
+void node_change_done(Broker& broker, const NodeChangeCall& admin_request);
 
 }  // namespace
 
@@ -26,7 +26,7 @@ void handle_alter_nodes(Broker& broker, Request& request) {
     response.error_message = "the request has an invalid action, node id or port";
     return broker.request_manager().respond(request, response);
   }
-  auto admin_request = std::make_unique<NodeChangeRequest>();
+  auto admin_request = std::make_unique<NodeChangeCall>();
   admin_request->request = &request;
   admin_request->remove = asked->action == Asked::kRemove;
   admin_request->record.node = NodeId(static_cast<std::uint32_t>(asked->node_id));
@@ -36,7 +36,7 @@ void handle_alter_nodes(Broker& broker, Request& request) {
   admin_request->record.peer_port = static_cast<std::uint16_t>(asked->peer_port);
   admin_request->record.rack = asked->rack;
   Router& router = broker.context().router();
-  router.call<&NodeAdmin::enqueue, &node_change_done>(kControllerCore, std::move(admin_request));
+  router.call<&ControllerClient::change_nodes, &node_change_done>(kControllerCore, std::move(admin_request));
 }
 
 namespace {
@@ -45,7 +45,7 @@ bool is_port(std::int32_t port) {
   return port >= 0 && port <= std::numeric_limits<std::uint16_t>::max();
 }
 
-void node_change_done(Broker& broker, const NodeChangeRequest& admin_request) {
+void node_change_done(Broker& broker, const NodeChangeCall& admin_request) {
   wire::AlterNodesResponse response;
   response.error_code = admin_request.code;
   response.error_message = admin_request.message;

@@ -1,7 +1,7 @@
 #include "client_call.h"
 
 #include "../admin/admin_audit.h"
-#include "../admin/admin_queue.h"
+#include "../admin/controller_client.h"
 #include "../cluster/redirect.h"
 #include "esc/broker/broker.h"
 
@@ -23,7 +23,7 @@ void submit_client_call(Broker& broker, std::unique_ptr<AdminCall> call) {
   // The call may take long and has its own copies of the data. Only Metadata reads its request again.
   if (!call->automatic) broker.request_manager().release_frame(*call->request);
   Router& router = context.router();
-  router.call<&AdminQueue::enqueue, &finish_client_call>(kControllerCore, std::move(call));
+  router.call<&ControllerClient::change_catalog, &finish_client_call>(kControllerCore, std::move(call));
 }
 
 }  // namespace esc::broker

@@ -8,7 +8,7 @@
 #include "../core/access.h"
 #include "../core/request_fields.h"
 #include "../requests/respond.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 #include "handlers.h"
 
 namespace esc::broker {
@@ -68,7 +68,7 @@ void handle_elect_leaders(Broker& broker, Request& request) {
   request.timer.fire = &look;
   for (RaftGroupId id(0); id.value() < state->outcomes.size(); ++id) {
     if (state->outcomes[id.value()] == kWaits)
-      broker.rpc().notify({.group = id}, {.kind = kServiceBalance}, {});
+      broker.rpc().notify({.group = id}, {.kind = peer::kServiceBalance}, {});
   }
   look(request.timer);
 }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "../admin/controller.h"
 #include "../cluster/catalog_waiters.h"
 #include "../cluster/client_address.h"
 #include "../cluster/redirect.h"

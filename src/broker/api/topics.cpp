@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <map>
 
-#include "../admin/controller.h"
 #include "../cluster/replica_lists.h"
 #include "../core/access.h"
 #include "../requests/respond.h"

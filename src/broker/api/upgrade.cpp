@@ -2,7 +2,7 @@
 // that the nodes support.
 #include "esc/wire/api/upgrade.h"
 
-#include "../admin/controller.h"
+#include "../admin/controller_client.h"
 #include "../core/access.h"
 #include "../requests/respond.h"
 #include "handlers.h"
@@ -10,7 +10,7 @@
 namespace esc::broker {
 namespace {
 
-void upgrade_request_done(Broker& broker, const FeatureLevelRequest& admin_request);
+void upgrade_request_done(Broker& broker, const FeatureLevelCall& admin_request);
 std::int16_t number(FeatureLevel level);
 
 }  // namespace
@@ -27,20 +27,21 @@ void handle_upgrade(Broker& broker, Request& request) {
     response.error_message = kNotAuthorized;
     return broker.request_manager().respond(request, response);
   }
-  auto admin_request = std::make_unique<FeatureLevelRequest>();
+  auto admin_request = std::make_unique<FeatureLevelCall>();
   admin_request->request = &request;
   admin_request->finalize = asked->finalize;
   Router& router = broker.context().router();
-  router.call<&Upgrade::enqueue, &upgrade_request_done>(kControllerCore, std::move(admin_request));
+  router.call<&ControllerClient::request_levels, &upgrade_request_done>(kControllerCore,
+                                                                        std::move(admin_request));
 }
 
 namespace {
 
-void upgrade_request_done(Broker& broker, const FeatureLevelRequest& admin_request) {
+void upgrade_request_done(Broker& broker, const FeatureLevelCall& admin_request) {
   const Nanos now = broker.context().env().clock.now();
   const FeatureLevel level = broker.context().cluster().level();
   std::vector<wire::UpgradeResponse::Node> nodes;
-  for (const NodeFeatureLevel& node : admin_request.nodes) {
+  for (const controller::NodeFeatureLevel& node : admin_request.nodes) {
     const std::int64_t ago = node.level_max == FeatureLevel(0) ? 0 : std::max<Nanos>(0, now - node.seen_at);
     nodes.push_back({to_wire(node.node), number(node.level_max), ago / kMillisecond});
   }

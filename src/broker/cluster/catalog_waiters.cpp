@@ -6,7 +6,7 @@
 #include "../core/api_rules.h"
 #include "../requests/connection.h"
 #include "client_address.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 #include "redirect.h"
 
 namespace esc::broker {
@@ -77,7 +77,7 @@ void CatalogWaiters::pass_on(Request& request) {
 }
 
 void CatalogWaiters::enqueue(ForwardedRequest& forwarded) {
-  const peer::RpcMethod method{.kind = kServiceForwardedRequest,
+  const peer::RpcMethod method{.kind = peer::kServiceForwardedRequest,
                                .timeout = forwarded.deadline - context_.env().clock.now(),
                                .resend_after = kResendAfter};
   forwarded_.push_back(forwarded);

@@ -3,14 +3,14 @@
 #include <utility>
 
 #include "esc/base/byte_codec.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 #include "esc/raft/core.h"
 
 namespace esc::broker {
 namespace {
 
 constexpr peer::RpcMethod kDescribeQuorum{
-    .kind = kServiceQuorumRequest, .timeout = 2 * kSecond, .resend_after = 50 * kMillisecond};
+    .kind = peer::kServiceQuorumRequest, .timeout = 2 * kSecond, .resend_after = 50 * kMillisecond};
 
 // docs/formats/peer.md, "Services between brokers".
 void encode(const QuorumView& view, std::vector<std::byte>& out) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "../core/every_core.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 #include "esc/raft/core.h"
 #include "in_sync.h"
 
@@ -82,7 +82,7 @@ void ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos
 void ReplicaWatch::notify_members(const replica::RaftGroup& group) {
   payload_.clear();
   encode_in_sync(seen_, payload_);
-  const peer::Service service{.kind = kServiceInSync, .tag = group.term().value()};
+  const peer::Service service{.kind = peer::kServiceInSync, .tag = group.term().value()};
   for (const raft::Progress& peer : group.core().peers())
     rpc_.notify({group.id(), peer.node}, service, payload_);
 }

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 
 namespace esc::broker {
 namespace {
@@ -28,6 +28,16 @@ ServiceRouter::~ServiceRouter() {
   context_.env().clock.disarm(to_self_timer_);
 }
 
+bool ServiceRouter::linked(NodeId node) const {
+  const replica::RaftGroup* const group = context_.router().replica_of(catalog::kCatalogGroup);
+  return group != nullptr && group->linked(node);
+}
+
+FeatureLevel ServiceRouter::level_max(NodeId node) const {
+  const replica::RaftGroup* const group = context_.router().replica_of(catalog::kCatalogGroup);
+  return group == nullptr ? FeatureLevel(0) : group->level_max(node);
+}
+
 NodeId ServiceRouter::leader(RaftGroupId group) const {
   return context_.router().group_table().leader(group);
 }
@@ -44,7 +54,7 @@ bool ServiceRouter::send(peer::RpcAddress to, peer::Service service, ByteView pa
 
 void ServiceRouter::receive(const peer::RpcCaller& sender, ByteView payload) {
   const Router& router = context_.router();
-  if (!is_response(sender.service.kind)) {
+  if (!peer::is_response(sender.service.kind)) {
     if (replica::RaftGroup* const group = router.replica_of(sender.address.group))
       serve_(*group, sender, payload);
     return;

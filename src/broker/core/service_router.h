@@ -26,6 +26,10 @@ class ServiceRouter final : private peer::RpcTransport {
   ~ServiceRouter() override;
 
   [[nodiscard]] peer::Rpc& rpc() { return rpc_; }
+  // These two report on the link of Raft group 0 to the node, as in replica::RaftGroup. Only the controller's
+  // core has that link.
+  [[nodiscard]] bool linked(NodeId node) const;
+  [[nodiscard]] FeatureLevel level_max(NodeId node) const;
   // Delivers a message that is addressed to this node.
   void receive(const peer::RpcCaller& sender, ByteView payload);
 

@@ -4,13 +4,14 @@
 
 #include "coordinators.h"
 #include "esc/base/fields.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 
 namespace esc::broker {
 namespace {
 
-constexpr peer::RpcMethod kReadIndex{
-    .kind = kServiceOffsetRead, .timeout = ForwardedReads::kTimeout, .resend_after = 100 * kMillisecond};
+constexpr peer::RpcMethod kReadIndex{.kind = peer::kServiceOffsetRead,
+                                     .timeout = ForwardedReads::kTimeout,
+                                     .resend_after = 100 * kMillisecond};
 constexpr std::size_t kForwardedBytesMax = 64 * kKiB;  // every peer link supports this size
 constexpr std::size_t kConfirmationsMax = 100'000;
 

@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "esc/base/byte_codec.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 
 namespace esc::broker {
 namespace {
 
 constexpr peer::RpcMethod kTakeProducerId{
-    .kind = kServiceProducerIdRequest, .timeout = kSecond, .resend_after = 50 * kMillisecond};
+    .kind = peer::kServiceProducerIdRequest, .timeout = kSecond, .resend_after = 50 * kMillisecond};
 
 std::optional<std::int64_t> decode_producer_id(ByteView payload) {
   ByteReader reader(payload);

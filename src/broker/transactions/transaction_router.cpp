@@ -1,7 +1,7 @@
 #include "transaction_router.h"
 
 #include "esc/base/fields.h"
-#include "esc/broker/services.h"
+#include "esc/peer/services.h"
 
 namespace esc::broker {
 namespace {
@@ -28,7 +28,7 @@ std::uint32_t TransactionRouter::do_work() {
 
 void TransactionRouter::flush(RaftGroupId group) {
   std::vector<std::byte>& batch = batches_[group.value()];
-  if (!batch.empty()) rpc_.notify({.group = group}, {.kind = kServiceTransactions}, batch);
+  if (!batch.empty()) rpc_.notify({.group = group}, {.kind = peer::kServiceTransactions}, batch);
   batch.clear();
 }
 

@@ -2,12 +2,10 @@
 
 #include <algorithm>
 
-#include "../core/every_core.h"
-#include "esc/broker/services.h"
 #include "esc/catalog/placement.h"
 #include "esc/raft/core.h"
 
-namespace esc::broker {
+namespace esc::controller {
 namespace {
 
 constexpr Nanos kCheckInterval = 50 * kMillisecond;
@@ -18,26 +16,10 @@ std::string name_of(NodeId node) {
   return "node " + std::to_string(node.value());
 }
 
-// Returns this node's record from the configuration, or one without addresses if it is not listed.
-NodeRecord own_record(const BrokerOptions& options) {
-  const auto own = std::ranges::find(options.nodes, options.node, &NodeRecord::node);
-  return own == options.nodes.end() ? NodeRecord{.node = options.node} : *own;
-}
-
-// Returns true if a Raft group of this core may still count the node as a member.
-bool counts(CoreContext& here, NodeId node) {
-  return std::ranges::any_of(here.local_groups(),
-                             [node](const replica::RaftGroup* group) { return group->may_count(node); });
-}
-
 }  // namespace
 
-NodeAdmin::NodeAdmin(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group, const Upgrade& upgrade)
-    : context_(context),
-      rpc_(rpc),
-      group_(group),
-      upgrade_(upgrade),
-      node_addresses_(own_record(context.options())) {}
+NodeAdmin::NodeAdmin(const Host& host, replica::RaftGroup& group, const Upgrade& upgrade)
+    : host_(host), group_(group), upgrade_(upgrade), node_addresses_(host.options.own_record()) {}
 
 std::uint32_t NodeAdmin::do_work(Nanos now, const catalog::Catalog& master, Index known) {
   if (!group_.leading() || group_.term() != term_) {
@@ -54,7 +36,6 @@ std::uint32_t NodeAdmin::do_work(Nanos now, const catalog::Catalog& master, Inde
   const std::uint32_t work = respond(master, known);
   if (group_.leading() && pending_ <= master.applied()) finish_removal(now, master);
   if (group_.leading() && pending_ <= master.applied()) propose_address_changes(now, master);
-  report_address(now, master);
   return work;
 }
 
@@ -65,10 +46,9 @@ std::uint32_t NodeAdmin::respond(const catalog::Catalog& master, Index known) {
     if (admin_request.index == Index(0) && admin_request.code == wire::ErrorCode::none) {
       if (pending_ > master.applied() || !apply_change(admin_request, master)) return work;
     }
-    if (admin_request.index > known && context_.options().injected_bug != InjectedBug::nodes_changed_early)
-      return work;
+    if (admin_request.index > known && host_.injected_bug != InjectedBug::nodes_changed_early) return work;
     admin_requests_.pop_front();
-    context_.router().reply(admin_request);
+    admin_request.complete();
     ++work;
   }
   return work;
@@ -80,18 +60,18 @@ bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const catalog::Ca
     admin_request.message = "this node is not the controller; see controller_id in the metadata";
     return true;
   }
-  if (context_.options().nodes.size() < 2) {
+  if (host_.options.nodes.size() < 2) {
     admin_request.code = wire::ErrorCode::invalid_request;
     admin_request.message =
         "this node is configured as a single node. To add nodes, write a [cluster] section with cluster.id = "
         "\"" +
-        context_.options().cluster_id +
+        host_.options.cluster_id +
         "\" that lists all nodes, configure the new nodes with cluster.join = true and raft_groups = " +
-        std::to_string(context_.options().first_groups()) +
+        std::to_string(host_.options.first_groups()) +
         ", and restart this node (see \"Grow a single node\" in docs/operations.md)";
     return true;
   }
-  NodeList nodes = catalog::nodes_of(master, context_.options());
+  NodeList nodes = catalog::nodes_of(master, host_.options);
   if (admin_request.remove) {
     request_remove(admin_request, nodes);
   } else {
@@ -135,7 +115,7 @@ void NodeAdmin::request_add(NodeChangeRequest& admin_request, NodeList& nodes) {
     return;
   }
   std::string problem = reject_add(nodes, admin_request.record);
-  if (problem.empty() && context_.cluster().level() < kLevelWithNames &&
+  if (problem.empty() && group_.level() < kLevelWithNames &&
       !numeric_address(admin_request.record.peer_host)) {
     problem =
         "the peer address must be an IP address until you run esctl cluster upgrade --finalize, because "
@@ -158,7 +138,7 @@ std::string NodeAdmin::reject_remove(const NodeList& nodes, NodeId node) const {
   if (nodes.nodes.size() == 1) return "the only node of a cluster cannot be removed";
   // Checking Raft group 0 is enough, because all Raft groups have the same members.
   const raft::Core& core = group_.core();
-  const Nanos now = context_.env().clock.now();
+  const Nanos now = host_.env.clock.now();
   std::size_t remaining = 0;
   std::size_t alive = 0;
   for (const NodeId voter : core.configuration().voters) {
@@ -166,8 +146,8 @@ std::string NodeAdmin::reject_remove(const NodeList& nodes, NodeId node) const {
     ++remaining;
     const auto peer = std::ranges::find(core.peers(), voter, &raft::Progress::node);
     const bool heard =
-        voter == context_.options().node || (group_.linked(voter) && peer != core.peers().end() &&
-                                             peer->last_contact > 0 && now - peer->last_contact < kHeardOf);
+        voter == host_.options.node || (group_.linked(voter) && peer != core.peers().end() &&
+                                        peer->last_contact > 0 && now - peer->last_contact < kHeardOf);
     alive += heard ? 1 : 0;
   }
   if (remaining == 0) return "the only voter of a cluster cannot be removed";
@@ -202,15 +182,6 @@ bool NodeAdmin::propose(const NodeList& nodes, Index& index) {
 
 // --- address changes -------------------------------------------------------------------------------
 
-void NodeAdmin::report_address(Nanos now, const catalog::Catalog& master) {
-  const NodeId leader = group_.leader();
-  const NodeId told = leader == context_.options().node || !group_.linked(leader) ? NodeId(0) : leader;
-  const std::vector<std::byte> next_update =
-      node_addresses_.next_update({.now = now, .leader = told, .list = &master.nodes()});
-  if (!next_update.empty() && !rpc_.notify({group_.id(), told}, {.kind = kServiceHome}, next_update))
-    node_addresses_.on_send_failed();
-}
-
 // The first replicated node list comes from this node's configuration file. It must include every Raft
 // member, because a missing member would be removed.
 bool NodeAdmin::has_all_members(const NodeList& nodes) const {
@@ -221,17 +192,16 @@ bool NodeAdmin::has_all_members(const NodeList& nodes) const {
 }
 
 void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& master) {
-  if (now < next_settling_ || context_.options().nodes.size() < 2) return;
+  if (now < next_settling_ || host_.options.nodes.size() < 2) return;
   next_settling_ = now + kSettleInterval;
   // A new cluster sets its feature level first.
   if (upgrade_.initial_level_pending()) return;
-  const NodeList before = catalog::nodes_of(master, context_.options());
+  const NodeList before = catalog::nodes_of(master, host_.options);
   NodeList nodes = before;
-  const auto rejected = node_addresses_.settle(nodes, context_.cluster().level(), [&](NodeId node) {
-    return node == context_.options().node || group_.linked(node);
-  });
+  const auto rejected = node_addresses_.settle(
+      nodes, group_.level(), [&](NodeId node) { return node == host_.options.node || group_.linked(node); });
   for (const NodeAddresses::Rejected& each : rejected)
-    context_.log().log_limited(
+    host_.log.log_limited(
         rejection_limiter_, obs::LogLevel::error, "address_refused",
         {{"node", each.node},
          {"cause", std::string_view(each.why)},
@@ -242,10 +212,10 @@ void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& maste
   if (!propose(nodes, index)) return;
   for (const NodeRecord& node : nodes.nodes) {
     if (*before.find(node.node) == node) continue;
-    context_.log().info("node_moved", {{"node", node.node},
-                                       {"clients", node.host + ":" + std::to_string(node.port)},
-                                       {"peers", node.peer_host + ":" + std::to_string(node.peer_port)},
-                                       {"cause", "the node's configuration file has changed"}});
+    host_.log.info("node_moved", {{"node", node.node},
+                                  {"clients", node.host + ":" + std::to_string(node.port)},
+                                  {"peers", node.peer_host + ":" + std::to_string(node.peer_port)},
+                                  {"cause", "the node's configuration file has changed"}});
   }
 }
 
@@ -268,17 +238,13 @@ void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
   }
 }
 
-// Checks whether all Raft groups have committed the node's removal. The local replicas suffice, because every
-// node replicates every Raft group.
+// Checks whether all Raft groups have committed the node's removal.
 void NodeAdmin::check_leaving(NodeId node) {
   checking_ = true;
-  ask_every_core(
-      context_.router(), [node](CoreContext& target) { return counts(target, node); },
-      [this, node](const auto& cores) {
-        checking_ = false;
-        const bool somewhere = std::ranges::any_of(cores, [](const auto& core) { return core.answer; });
-        nobody_counts_ = somewhere ? NodeId(0) : node;
-      });
+  host_.find_member(node, [this, node](bool is_member) {
+    checking_ = false;
+    nobody_counts_ = is_member ? NodeId(0) : node;
+  });
 }
 
-}  // namespace esc::broker
+}  // namespace esc::controller

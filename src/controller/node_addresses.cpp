@@ -5,22 +5,14 @@
 
 #include "esc/base/fields.h"
 
-namespace esc::broker {
+namespace esc::controller {
 namespace {
 
 constexpr std::size_t kHostBytesMax = 255;
-constexpr Nanos kUntilTaken = 500 * kMillisecond;
-// The report interval while the catalog has no node list. This node then cannot check which address the
-// leader has for it.
-constexpr Nanos kUnseen = 10 * kSecond;
 
 // Returns true if this is the node's client address or peer address.
 bool lives_at(const NodeRecord& node, const std::string& host, std::uint16_t port) {
   return (node.host == host && node.port == port) || (node.peer_host == host && node.peer_port == port);
-}
-
-bool same_home(const NodeRecord& a, const NodeRecord& b) {
-  return a.host == b.host && a.port == b.port && a.peer_host == b.peer_host && a.peer_port == b.peer_port;
 }
 
 void move(NodeRecord& record, const NodeRecord& home) {
@@ -66,18 +58,6 @@ const NodeRecord* NodeAddresses::find(NodeId node) const {
   return found == reported_.end() ? nullptr : &*found;
 }
 
-std::vector<std::byte> NodeAddresses::next_update(const View& view) {
-  if (view.leader == NodeId(0) || own_.peer_port == 0) return {};
-  if (std::exchange(reported_to_, view.leader) != view.leader) next_update_ = 0;
-  const NodeRecord* const known = view.list->find(own_.node);
-  if ((known != nullptr && same_home(*known, own_)) || view.now < next_update_) return {};
-  next_update_ = view.now + (view.list->nodes.empty() ? kUnseen : kUntilTaken);
-  std::vector<std::byte> payload;
-  ByteWriter writer(payload);
-  write_fields(writer, NodeList{.nodes = {own_}, .removed = {}});
-  return payload;
-}
-
 void NodeAddresses::on_report(NodeId from, ByteView payload) {
   ByteReader reader(payload);
   NodeList said = read_fields<NodeList>(reader);
@@ -98,7 +78,7 @@ std::vector<NodeAddresses::Rejected> NodeAddresses::settle(NodeList& nodes, Feat
   for (bool all_fit = false; !all_fit;) {
     all_fit = true;
     for (std::size_t i = 0; i < before.size(); ++i) {
-      if (same_home(nodes.nodes[i], before[i])) continue;
+      if (nodes.nodes[i].has_addresses_of(before[i])) continue;
       std::string why = reject_address(nodes.nodes[i], nodes.nodes, level, here);
       if (why.empty()) continue;
       rejected.push_back({before[i].node, std::move(why)});
@@ -109,4 +89,4 @@ std::vector<NodeAddresses::Rejected> NodeAddresses::settle(NodeList& nodes, Feat
   return rejected;
 }
 
-}  // namespace esc::broker
+}  // namespace esc::controller

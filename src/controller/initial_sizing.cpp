@@ -4,46 +4,40 @@
 #include <utility>
 
 #include "esc/base/byte_codec.h"
-#include "esc/broker/services.h"
+#include "esc/catalog/placement.h"
+#include "esc/catalog/raft_group_sizing.h"
+#include "esc/peer/services.h"
 
-namespace esc::broker {
+namespace esc::controller {
 namespace {
 
 constexpr FeatureLevel kLevelOfSizing{4};
 constexpr peer::RpcMethod kCountCores{
-    .kind = kServiceCoresRequest, .timeout = kSecond, .resend_after = 100 * kMillisecond};
+    .kind = peer::kServiceCoresRequest, .timeout = kSecond, .resend_after = 100 * kMillisecond};
 
 }  // namespace
-
-std::vector<RaftGroupId> groups_in_use(const CoreContext& context) {
-  std::vector<RaftGroupId> groups;
-  for (std::uint32_t id = 0; id < context.options().groups; ++id) {
-    const bool begun = context.cluster().group(RaftGroupId(id)).last_leader != NodeId(0);
-    if (id < context.options().first_groups() || begun) groups.emplace_back(id);
-  }
-  return groups;
-}
 
 bool InitialSizing::advance(Nanos now) {
   if (!master_.never_had_topics() || own_cores() == 0) return true;
   if (!group_.leading() || group_.level() < kLevelOfSizing) return true;
   if (attempt_.term != group_.term()) {
     attempt_ = {.term = group_.term(), .deadline = now + kTimeout};
-    attempt_.cores[context_.options().node] = own_cores();
+    attempt_.cores[host_.options.node] = own_cores();
   }
   if (attempt_.finished) return true;
   if (attempt_.proposal <= master_.applied() && grow(now)) return attempt_.finished = true;
   if (attempt_.proposal > master_.applied() || now < attempt_.deadline) return false;
   if (std::exchange(attempt_.timed_out, true)) return true;
-  context_.log().warn("sizing_timed_out",
-                      {{"cause", "a node is down or slow, so the first topics may not use all data cores"},
-                       {"fix", "start all nodes, then check the number with esctl cluster raft-groups"}});
+  host_.log.warn("sizing_timed_out",
+                 {{"cause", "a node is down or slow, so the first topics may not use all data cores"},
+                  {"fix", "start all nodes, then check the number with esctl cluster raft-groups"}});
   return true;
 }
 
 bool InitialSizing::grow(Nanos now) {
-  if (master_.groups().groups != 0) return groups_in_use(context_).size() >= master_.groups().groups;
-  const std::uint32_t first = context_.options().first_groups();
+  if (master_.groups().groups != 0)
+    return catalog::groups_in_use(host_.options, host_.had_leader).size() >= master_.groups().groups;
+  const std::uint32_t first = host_.options.first_groups();
   const std::optional<std::uint32_t> wanted = wanted_groups();
   if (wanted == first) return true;
   // An uncommitted entry could be an administrator's change of the same number.
@@ -57,38 +51,41 @@ bool InitialSizing::grow(Nanos now) {
 }
 
 std::optional<std::uint32_t> InitialSizing::wanted_groups() {
-  const auto& nodes = context_.cluster().nodes();
-  const std::uint32_t first = context_.options().first_groups();
+  const std::vector<NodeRecord> nodes = catalog::nodes_of(master_, host_.options).nodes;
+  const std::uint32_t first = host_.options.first_groups();
   std::uint32_t fewest = UINT32_MAX;
   for (const auto& [node, cores] : attempt_.cores) fewest = std::min(fewest, cores);
-  const auto staying =
-      std::ranges::count_if(nodes, [](const NodeView& node) { return !node.record.leaving; });
+  const auto staying = std::ranges::count(nodes, false, &NodeRecord::leaving);
   std::optional wanted = catalog::raft_groups_for(first, fewest, static_cast<std::uint32_t>(staying));
   if (wanted == first) return wanted;
-  for (const NodeView& node : nodes) {
-    if (node.record.leaving || attempt_.cores.contains(node.record.node)) continue;
+  for (const NodeRecord& node : nodes) {
+    if (node.leaving || attempt_.cores.contains(node.node)) continue;
     wanted.reset();
-    ask_for_cores(node.record.node);
+    ask_for_cores(node.node);
   }
   return wanted;
 }
 
 void InitialSizing::ask_for_cores(NodeId node) {
-  if (context_.shutting_down() || !asked_.insert(node).second) return;
-  rpc_.call({group_.id(), node}, kCountCores, {}, [this, node](std::optional<peer::RpcResponse> response) {
-    asked_.erase(node);
-    if (response) attempt_.cores[node] = ByteReader(response->payload).number<std::uint32_t>();
-  });
+  if (host_.shutting_down() || !asked_.insert(node).second) return;
+  host_.rpc.call({group_.id(), node}, kCountCores, {},
+                 [this, node](std::optional<peer::RpcResponse> response) {
+                   asked_.erase(node);
+                   if (!response) return;
+                   ByteReader reader(response->payload);
+                   const auto cores = reader.number<std::uint32_t>();
+                   if (reader.at_end()) attempt_.cores[node] = cores;
+                 });
 }
 
 std::uint32_t InitialSizing::own_cores() const {
-  return context_.options().automatic_group_count ? context_.router().cores() : 0;
+  return host_.options.automatic_group_count ? host_.cores() : 0;
 }
 
 void InitialSizing::on_request(const peer::RpcCaller& caller) {
   std::vector<std::byte> response;
   ByteWriter(response).number(own_cores());
-  rpc_.respond(caller, response);
+  host_.rpc.respond(caller, response);
 }
 
-}  // namespace esc::broker
+}  // namespace esc::controller

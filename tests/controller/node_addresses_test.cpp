@@ -1,4 +1,4 @@
-#include "../../src/broker/admin/node_addresses.h"
+#include "../../src/controller/node_addresses.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 
 #include "esc/base/fields.h"
 
-namespace esc::broker {
+namespace esc::controller {
 namespace {
 
 // Node N lives at 10.0.0.N.
@@ -93,32 +93,5 @@ TEST_F(Homes, nobody_can_connect_to_every_address_and_old_nodes_know_no_names) {
   EXPECT_EQ(settled(), "1 7 3 ");
 }
 
-TEST_F(Homes, are_told_until_the_list_has_them) {
-  list.nodes[0] = living(1, 9);
-  NodeAddresses::View view{.now = kSecond, .leader = NodeId(2), .list = &list};
-  const auto next_update = homes.next_update(view);
-  ASSERT_FALSE(next_update.empty());
-  EXPECT_TRUE(homes.next_update(view).empty()) << "not in every turn";
-  homes.on_send_failed();
-  EXPECT_EQ(homes.next_update(view), next_update);
-  view.leader = NodeId(3);
-  EXPECT_EQ(homes.next_update(view), next_update) << "another leader has not heard it";
-  view.now += kSecond;
-  EXPECT_EQ(homes.next_update(view), next_update);
-  list.nodes[0] = living(1, 1);
-  view.now += kSecond;
-  EXPECT_TRUE(homes.next_update(view).empty());
-  // Without a list only the leader knows what its file says.
-  const NodeList none;
-  view.list = &none;
-  view.now += kSecond;
-  EXPECT_FALSE(homes.next_update(view).empty());
-  NodeAddresses leader(living(2, 2));
-  leader.on_report(NodeId(1), next_update);
-  NodeList remembered{.nodes = {living(1, 9), living(2, 2)}, .removed = {}};
-  EXPECT_TRUE(leader.settle(remembered, kFeatureLevelMax, [](NodeId) { return true; }).empty());
-  EXPECT_EQ(remembered.nodes[0], living(1, 1));
-}
-
 }  // namespace
-}  // namespace esc::broker
+}  // namespace esc::controller

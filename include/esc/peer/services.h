@@ -1,10 +1,10 @@
-// The kinds of service messages, which brokers exchange through peer::Rpc, outside the Raft log. The values
+// The kinds of service messages, which brokers exchange through Rpc, outside the Raft log. The values
 // are part of the peer protocol (docs/formats/peer.md) and must not change.
 #pragma once
 
 #include <cstdint>
 
-namespace esc::broker {
+namespace esc::peer {
 
 inline constexpr std::uint16_t kServiceCreateTopics = 64;
 inline constexpr std::uint16_t kServiceProducerIdRequest = 65;
@@ -33,7 +33,7 @@ inline constexpr std::uint16_t kServiceOffsetReadIndex = 84;
 inline constexpr std::uint16_t kServiceCoresRequest = 85;
 inline constexpr std::uint16_t kServiceCores = 86;
 
-// Returns true if the message belongs to a pending call of peer::Rpc, and false if it needs a handler.
+// Returns true if the message belongs to a pending call of Rpc, and false if it needs a handler.
 [[nodiscard]] constexpr bool is_response(std::uint16_t kind) {
   switch (kind) {
     case kServiceProducerId:
@@ -48,4 +48,4 @@ inline constexpr std::uint16_t kServiceCores = 86;
   }
 }
 
-}  // namespace esc::broker
+}  // namespace esc::peer

@@ -1,4 +1,4 @@
-#include "admin_codec.h"
+#include "esc/controller/admin_codec.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -6,7 +6,7 @@
 #include "esc/base/fields.h"
 #include "esc/catalog/node_settings.h"
 
-namespace esc::broker {
+namespace esc::controller {
 namespace {
 
 constexpr std::size_t kMessageBytesMax = 512;  // limit for AdminOutcome::message
@@ -230,4 +230,4 @@ catalog::AdminOutcome decode_outcome(ByteReader& reader) {
   return read_fields<catalog::AdminOutcome>(reader);
 }
 
-}  // namespace esc::broker
+}  // namespace esc::controller

@@ -20,7 +20,7 @@
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
 
-namespace esc::broker {
+namespace esc::controller {
 
 // The lease that this node holds.
 class AuthorizationLease {
@@ -86,4 +86,4 @@ class GivenLeases {
   std::map<NodeId, Nanos> asked_;
 };
 
-}  // namespace esc::broker
+}  // namespace esc::controller

@@ -10,7 +10,7 @@
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
 
-namespace esc::broker {
+namespace esc::controller {
 
 class CatalogProgress {
  public:
@@ -51,4 +51,4 @@ class CatalogProgress {
   std::vector<Node> nodes_;
 };
 
-}  // namespace esc::broker
+}  // namespace esc::controller

@@ -11,15 +11,10 @@
 #include <optional>
 #include <set>
 
-#include "esc/broker/core_context.h"
-#include "esc/peer/rpc.h"
+#include "esc/controller/host.h"
+#include "esc/replica/raft_group.h"
 
-namespace esc::broker {
-
-// Returns the Raft groups that can receive new partitions. A Raft group that was added to a running cluster
-// starts only after all nodes have opened their replicas of it. Such a Raft group is excluded until it has
-// elected its first leader.
-[[nodiscard]] std::vector<RaftGroupId> groups_in_use(const CoreContext& context);
+namespace esc::controller {
 
 class InitialSizing {
  public:
@@ -27,9 +22,8 @@ class InitialSizing {
   static constexpr Nanos kTimeout = 15 * kSecond;
 
   // `group` is Raft group 0.
-  InitialSizing(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group,
-                const catalog::Catalog& master)
-      : context_(context), rpc_(rpc), group_(group), master_(master) {}
+  InitialSizing(const Host& host, replica::RaftGroup& group, const catalog::Catalog& master)
+      : host_(host), group_(group), master_(master) {}
 
   // Returns true if topics may be created and administrators may change the number.
   [[nodiscard]] bool advance(Nanos now);
@@ -55,12 +49,11 @@ class InitialSizing {
     bool finished = false;
   };
 
-  CoreContext& context_;
-  peer::Rpc& rpc_;
+  const Host& host_;
   replica::RaftGroup& group_;
   const catalog::Catalog& master_;
   Attempt attempt_;
   std::set<NodeId> asked_;  // the nodes with a call in flight
 };
 
-}  // namespace esc::broker
+}  // namespace esc::controller

@@ -11,29 +11,20 @@
 #include <string>
 #include <vector>
 
-#include "esc/broker/core_context.h"
+#include "esc/controller/host.h"
+#include "esc/controller/operations.h"
+#include "esc/replica/raft_group.h"
 #include "esc/wire/error_code.h"
 #include "node_addresses.h"
 #include "upgrade.h"
 
-namespace esc::broker {
-
-struct Request;
-
-struct NodeChangeRequest : Call, RouterOwned, ListNode<NodeChangeRequest> {
-  Request* request = nullptr;
-  bool remove = false;
-  NodeRecord record;  // a removal uses only the node id
-  wire::ErrorCode code = wire::ErrorCode::none;
-  std::string message;
-  Index index;  // the Raft index of the proposal; 0 if there is none
-};
+namespace esc::controller {
 
 class NodeAdmin {
  public:
   // `group` is Raft group 0. `upgrade` shows whether a new cluster has yet to set its initial feature level.
   // Address changes wait until that level is set.
-  NodeAdmin(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group, const Upgrade& upgrade);
+  NodeAdmin(const Host& host, replica::RaftGroup& group, const Upgrade& upgrade);
 
   void enqueue(NodeChangeRequest& admin_request) { admin_requests_.push_back(admin_request); }
   // Advances pending changes. `master` is the committed catalog, and `known` is the catalog index that all
@@ -54,7 +45,6 @@ class NodeAdmin {
   void request_remove(NodeChangeRequest& admin_request, NodeList& nodes);
   [[nodiscard]] std::string reject_remove(const NodeList& nodes, NodeId node) const;
   [[nodiscard]] bool propose(const NodeList& nodes, Index& index);
-  void report_address(Nanos now, const catalog::Catalog& master);
   // Proposes a new node list if nodes have reported new addresses.
   void propose_address_changes(Nanos now, const catalog::Catalog& master);
   // Returns true if the list includes every member of Raft group 0.
@@ -62,8 +52,7 @@ class NodeAdmin {
   void finish_removal(Nanos now, const catalog::Catalog& master);
   void check_leaving(NodeId node);
 
-  CoreContext& context_;
-  peer::Rpc& rpc_;
+  const Host& host_;
   replica::RaftGroup& group_;
   const Upgrade& upgrade_;
   IntrusiveList<NodeChangeRequest> admin_requests_;
@@ -78,4 +67,4 @@ class NodeAdmin {
   obs::LogLimiter rejection_limiter_{.burst = 1, .interval = 60 * kSecond};
 };
 
-}  // namespace esc::broker
+}  // namespace esc::controller

@@ -1,5 +1,5 @@
 // Raises the cluster's feature level (esc/base/feature_level.h). The log of Raft group 0 defines the feature
-// level, and the leaders of the other Raft groups copy it to their logs (MetadataReceiver).
+// level, and the leaders of the other Raft groups copy it to their logs.
 //
 // An operator requests the upgrade. All nodes must support the new feature level, including nodes that are
 // down. Each node therefore remembers what its peers supported when they were last connected, and shares that
@@ -14,38 +14,21 @@
 #include <string>
 #include <vector>
 
-#include "esc/broker/core_context.h"
-#include "esc/peer/rpc.h"
+#include "esc/controller/host.h"
+#include "esc/controller/operations.h"
+#include "esc/replica/raft_group.h"
 #include "esc/wire/error_code.h"
 
-namespace esc::broker {
-
-struct Request;
-
-// The highest feature level that a node supports, and when that was last observed.
-struct NodeFeatureLevel {
-  NodeId node;
-  FeatureLevel level_max;  // 0 if unknown
-  Nanos seen_at = 0;
-};
-
-struct FeatureLevelRequest : Call, RouterOwned, ListNode<FeatureLevelRequest> {
-  Request* request = nullptr;
-  bool finalize = false;
-  wire::ErrorCode code = wire::ErrorCode::none;
-  std::string message;
-  std::vector<NodeFeatureLevel> nodes;  // the result, with all nodes sorted by id
-};
+namespace esc::controller {
 
 class Upgrade {
  public:
   // `group` is Raft group 0.
-  Upgrade(CoreContext& context, peer::Rpc& rpc, replica::RaftGroup& group, const catalog::Catalog& master)
-      : context_(context), rpc_(rpc), group_(group), master_(master) {}
+  Upgrade(const Host& host, replica::RaftGroup& group, const catalog::Catalog& master)
+      : host_(host), group_(group), master_(master) {}
 
-  std::uint32_t do_work(Nanos now);
-  // Sends the new feature level of Raft group 0 to every core.
-  void on_level(FeatureLevel level);
+  // `known` is the feature level that all local cores have received.
+  std::uint32_t do_work(Nanos now, FeatureLevel known);
   // Returns true if a new cluster is about to set its initial feature level. Decisions that depend on the
   // feature level must wait in that case. The leader sets the initial level before it proposes any metadata
   // change, so the result is always false once a metadata change has been committed.
@@ -60,25 +43,23 @@ class Upgrade {
   void look(Nanos now);
   // Sends the last known feature levels of disconnected nodes to all connected nodes.
   void notify(Nanos now);
-  [[nodiscard]] std::uint32_t respond();
-  [[nodiscard]] bool apply_change(FeatureLevelRequest& admin_request);
+  [[nodiscard]] std::uint32_t respond(FeatureLevel known);
+  [[nodiscard]] bool apply_change(FeatureLevelRequest& admin_request, FeatureLevel known);
   // Returns the highest feature level that all nodes seen so far support.
   [[nodiscard]] FeatureLevel level_of_seen() const;
   // Returns a message that lists the nodes that block an upgrade to `level`, or an empty string if there are
   // none.
   [[nodiscard]] std::string describe_blockers(FeatureLevel level) const;
 
-  CoreContext& context_;
-  peer::Rpc& rpc_;
+  const Host& host_;
   replica::RaftGroup& group_;
   const catalog::Catalog& master_;        // the committed cluster metadata
   std::vector<NodeFeatureLevel> nodes_;   // sorted by node id
   std::vector<NodeFeatureLevel> looked_;  // a scratch buffer for look()
   std::vector<std::byte> reported_;       // a scratch buffer for notify()
   IntrusiveList<FeatureLevelRequest> admin_requests_;
-  FeatureLevel known_level_;  // the feature level that all local cores have received
   Nanos next_look_ = 0;
   Nanos next_report_ = 0;
 };
 
-}  // namespace esc::broker
+}  // namespace esc::controller

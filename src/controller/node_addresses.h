@@ -18,10 +18,8 @@
 #include "esc/base/bytes.h"
 #include "esc/base/feature_level.h"
 #include "esc/base/node_record.h"
-#include "esc/base/units.h"
-#include "esc/obs/log.h"
 
-namespace esc::broker {
+namespace esc::controller {
 
 // Returns true if the address has a port and a host that is not a wildcard. Does not test reachability.
 [[nodiscard]] bool usable_address(const std::string& host, std::uint16_t port);
@@ -31,22 +29,9 @@ inline constexpr FeatureLevel kLevelWithNames{2};
 
 class NodeAddresses {
  public:
-  // `own` holds this node's addresses from the configuration file. If `own` has no peer port, the node sends
-  // no reports.
+  // `own` holds this node's addresses from the configuration file. It is ignored if it has no peer port.
   explicit NodeAddresses(NodeRecord own) : own_(std::move(own)) {}
 
-  // --- at every node ---
-  struct View {
-    Nanos now = 0;
-    NodeId leader;  // The leader of Raft group 0, or 0 if it is unknown, disconnected or this node.
-    const NodeList* list = nullptr;  // the locally committed node list
-  };
-  // Returns the report to send to the leader, or an empty vector if none is due.
-  [[nodiscard]] std::vector<std::byte> next_update(const View& view);
-  // Makes the report due again immediately.
-  void on_send_failed() { next_update_ = 0; }
-
-  // --- at the leader ---
   void on_report(NodeId from, ByteView payload);
   struct Rejected {
     NodeId node;
@@ -62,8 +47,6 @@ class NodeAddresses {
 
   NodeRecord own_;
   std::vector<NodeRecord> reported_;  // the latest reports of the other nodes
-  NodeId reported_to_;
-  Nanos next_update_ = 0;
 };
 
-}  // namespace esc::broker
+}  // namespace esc::controller

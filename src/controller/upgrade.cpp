@@ -2,12 +2,11 @@
 
 #include <algorithm>
 
-#include "../core/every_core.h"
 #include "esc/base/byte_codec.h"
-#include "esc/broker/services.h"
-#include "node_admin.h"
+#include "esc/catalog/placement.h"
+#include "esc/peer/services.h"
 
-namespace esc::broker {
+namespace esc::controller {
 namespace {
 
 constexpr Nanos kLookInterval = 100 * kMillisecond;
@@ -15,10 +14,10 @@ constexpr Nanos kReportInterval = 2 * kSecond;
 
 }  // namespace
 
-std::uint32_t Upgrade::do_work(Nanos now) {
+std::uint32_t Upgrade::do_work(Nanos now, FeatureLevel known) {
   if (now >= next_look_ || !admin_requests_.empty()) look(now);
-  if (context_.options().injected_bug == InjectedBug::level_raised_early)
-    group_.raise_level(group_.level_max(context_.options().node));
+  if (host_.injected_bug == InjectedBug::level_raised_early)
+    group_.raise_level(group_.level_max(host_.options.node));
   if (initial_level_pending()) {
     look(now);  // the nodes that just elected the leader are connected now
     if (initial_level_pending()) group_.raise_level(std::min(group_.begun_at(), level_of_seen()));
@@ -26,13 +25,7 @@ std::uint32_t Upgrade::do_work(Nanos now) {
   // Keep the first entry, which identifies the Raft log as new.
   group_.keep_whole_log(group_.core().commit_index() == Index(0) || initial_level_pending());
   if (now >= next_report_) notify(now);
-  return respond();
-}
-
-void Upgrade::on_level(FeatureLevel level) {
-  ask_every_core(
-      context_.router(), [level](CoreContext& target) { target.cluster().set_level(level); },
-      [this, level](const auto&) { known_level_ = std::max(known_level_, level); });
+  return respond(known);
 }
 
 bool Upgrade::initial_level_pending() const {
@@ -44,10 +37,9 @@ bool Upgrade::initial_level_pending() const {
 
 void Upgrade::look(Nanos now) {
   next_look_ = now + kLookInterval;
-  const NodeId self = context_.options().node;
-  const std::vector<NodeRecord>& changed = master_.nodes().nodes;
+  const NodeId self = host_.options.node;
   looked_.clear();
-  for (const NodeRecord& record : changed.empty() ? context_.options().nodes : changed) {
+  for (const NodeRecord& record : catalog::listed_nodes(master_, host_.options)) {
     const auto known = std::ranges::find(nodes_, record.node, &NodeFeatureLevel::node);
     looked_.push_back(known != nodes_.end() ? *known : NodeFeatureLevel{.node = record.node});
     if (record.node == self || group_.linked(record.node))
@@ -72,12 +64,13 @@ void Upgrade::notify(Nanos now) {
   }
   if (reported_.empty()) return;
   for (const NodeFeatureLevel& node : nodes_) {
-    if (group_.linked(node.node)) rpc_.notify({group_.id(), node.node}, {.kind = kServiceLevels}, reported_);
+    if (group_.linked(node.node))
+      host_.rpc.notify({group_.id(), node.node}, {.kind = peer::kServiceLevels}, reported_);
   }
 }
 
 void Upgrade::on_heard(ByteView payload) {
-  const Nanos now = context_.env().clock.now();
+  const Nanos now = host_.env.clock.now();
   ByteReader reader(payload);
   while (!reader.failed() && !reader.at_end()) {
     const NodeId node(reader.number<std::uint32_t>());
@@ -112,27 +105,27 @@ std::string Upgrade::describe_blockers(FeatureLevel level) const {
 
 // --- admin requests --------------------------------------------------------------------------------
 
-std::uint32_t Upgrade::respond() {
+std::uint32_t Upgrade::respond(FeatureLevel known) {
   std::uint32_t work = 0;
   while (!admin_requests_.empty() &&
-         (!admin_requests_.front().finalize || apply_change(admin_requests_.front()))) {
+         (!admin_requests_.front().finalize || apply_change(admin_requests_.front(), known))) {
     FeatureLevelRequest& admin_request = admin_requests_.pop_front();
     admin_request.nodes = nodes_;
-    context_.router().reply(admin_request);
+    admin_request.complete();
     ++work;
   }
   return work;
 }
 
 // Finalizes the upgrade or rejects the request. Returns false while the change is in progress.
-bool Upgrade::apply_change(FeatureLevelRequest& admin_request) {
-  const FeatureLevel wanted = group_.level_max(context_.options().node);
+bool Upgrade::apply_change(FeatureLevelRequest& admin_request, FeatureLevel known) {
+  const FeatureLevel wanted = group_.level_max(host_.options.node);
   if (!group_.leading()) {
     admin_request.code = wire::ErrorCode::not_controller;
     admin_request.message = "this node is not the controller; see controller_id in the metadata";
     return true;
   }
-  if (known_level_ >= wanted) return true;
+  if (known >= wanted) return true;
   if (const std::string who = describe_blockers(wanted); !who.empty()) {
     admin_request.code = wire::ErrorCode::policy_violation;
     admin_request.message =
@@ -143,4 +136,4 @@ bool Upgrade::apply_change(FeatureLevelRequest& admin_request) {
   return false;
 }
 
-}  // namespace esc::broker
+}  // namespace esc::controller

@@ -1,5 +1,6 @@
 // The catalog (the cluster metadata) as the local replica of Raft group 0 has committed it. The replica
-// fills it during recovery, before the Controller exists.
+// fills it during recovery, before the Controller exists. The node serves clients from
+// separate copies, which follow this one through a catalog::Feed.
 //
 // Threading: the controller's core.
 #pragma once
@@ -10,14 +11,9 @@
 
 #include "esc/base/state_records.h"
 #include "esc/catalog/catalog.h"
+#include "esc/catalog/feed.h"
 
-namespace esc::broker {
-
-struct MetadataChange {
-  Index index;
-  std::vector<std::byte> bytes;  // a command, or the whole catalog
-  bool whole = false;
-};
+namespace esc::controller {
 
 class CommittedCatalog {
  public:
@@ -31,16 +27,16 @@ class CommittedCatalog {
   void save(StateRecords& out, bool everything);
   [[nodiscard]] Status load(ByteView state);
 
-  // Returns the whole catalog, and queues all later changes for take_change(). They are queued because they
-  // happen inside the Raft group's commit.
-  [[nodiscard]] MetadataChange subscribe();
-  [[nodiscard]] std::optional<MetadataChange> take_change();
+  // Implements catalog::Feed::next().
+  [[nodiscard]] std::optional<catalog::Update> next(std::optional<Index> known);
 
  private:
   catalog::Catalog state_;
   Index saved_{0};  // the index that `state_` had applied when it was last written to a checkpoint
-  bool subscribed_ = false;
-  std::deque<MetadataChange> changes_;
+  // The commands that the feed's reader has not taken. They wait here because they arrive inside the Raft
+  // group's commit. `unread_after_` is the catalog index before the first one, or nullopt without a reader.
+  std::deque<catalog::Update> unread_;
+  std::optional<Index> unread_after_;
 };
 
-}  // namespace esc::broker
+}  // namespace esc::controller

@@ -1,5 +1,5 @@
 // Orders as bytes: what released nodes send and understand.
-#include "../../src/broker/admin/admin_codec.h"
+#include "esc/controller/admin_codec.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include "esc/base/fields.h"
 
-namespace esc::broker {
+namespace esc::controller {
 namespace {
 
 using Operation = catalog::ConfigChange::Operation;
@@ -222,4 +222,4 @@ TEST(OrderCodec, an_outcome_arrives_with_what_the_order_left_open) {
 }
 
 }  // namespace
-}  // namespace esc::broker
+}  // namespace esc::controller

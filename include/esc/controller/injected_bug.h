@@ -1,0 +1,17 @@
+// Deliberate bugs that the simulator injects into the controller (esc/base/bug_injection.h).
+#pragma once
+
+#include <cstdint>
+
+namespace esc::controller {
+
+enum class InjectedBug : std::uint8_t {
+  none,
+  nodes_changed_early,    // acknowledges a membership change before it is committed
+  level_raised_early,     // raises the feature level without checking node support
+  last_change_forgotten,  // a deposed controller assumes that its last change failed
+  revoked_early,          // acknowledges a revocation before it takes effect on all nodes
+  half_a_change,          // loses some of the ACLs that one request creates
+};
+
+}  // namespace esc::controller

@@ -1,0 +1,97 @@
+#include "controller_client.h"
+
+#include "esc/controller/admin_codec.h"
+#include "esc/controller/controller.h"
+#include "esc/peer/services.h"
+
+namespace esc::broker {
+namespace {
+
+void finish_admin_call(Broker& origin, AdminCall& call) {
+  call.finish(origin, call);
+}
+
+}  // namespace
+
+ControllerClient::ControllerClient(CoreContext& context, ServiceRouter& services,
+                                   const CatalogFollower& follower, controller::Controller& local)
+    : context_(context),
+      services_(services),
+      follower_(follower),
+      local_(local),
+      authorization_(context, services.rpc()),
+      addresses_(context.options().own_record()),
+      relay_(services.rpc(), {.linked = [&services](NodeId node) { return services.linked(node); },
+                              .sure =
+                                  [&services](NodeId node) {
+                                    return services.level_max(node) >= controller::kLevelOfCatalogProgress;
+                                  },
+                              .apply_change = [&local](AdminCall& call) { local.submit(call); },
+                              .reply = [&local](AdminCall& call) { local.complete(call); }}) {}
+
+template <class Operation>
+void ControllerClient::submit(ControllerCall<Operation>& call) {
+  call.on_complete = [this, &call] { context_.router().reply(call); };
+  local_.submit(call);
+}
+
+void ControllerClient::change_catalog(AdminCall& call) {
+  call.still_allowed = [this, &call] { return still_allowed(context_, call); };
+  call.forward = [this, &call] { relay_.take(call, context_.env().clock.now()); };
+  submit(call);
+}
+
+void ControllerClient::change_nodes(NodeChangeCall& call) {
+  submit(call);
+}
+
+void ControllerClient::request_levels(FeatureLevelCall& call) {
+  submit(call);
+}
+
+std::uint32_t ControllerClient::do_work(Nanos now) {
+  const NodeId leader = follower_.leader() == context_.options().node ? NodeId(0) : follower_.leader();
+  if (follower_.started()) {
+    authorization_.do_work(follower_.sent());
+    report_address(now, leader);
+  }
+  report_progress(leader);
+  if (!follower_.started()) return 0;
+  return relay_.do_work({.now = now,
+                         .leader = leader,
+                         .leading = local_.leading(),
+                         .shutting_down = context_.shutting_down(),
+                         .known = follower_.applied()});
+}
+
+void ControllerClient::report_address(Nanos now, NodeId leader) {
+  const NodeId to = services_.linked(leader) ? leader : NodeId(0);
+  const std::vector<std::byte> report =
+      addresses_.next_update({.now = now, .leader = to, .list = &context_.cluster().catalog().nodes()});
+  if (!report.empty() &&
+      !services_.rpc().notify({catalog::kCatalogGroup, to}, {.kind = peer::kServiceHome}, report))
+    addresses_.on_send_failed();
+}
+
+void ControllerClient::report_progress(NodeId leader) {
+  const Index applied = follower_.applied();
+  if (leader == NodeId(0) || (leader == reported_to_ && reported_ == applied)) return;
+  const peer::Service report{.kind = peer::kServiceCatalogKnown, .tag = applied.value()};
+  if (!services_.rpc().notify({catalog::kCatalogGroup, leader}, report, {})) return;
+  reported_to_ = leader;
+  reported_ = applied;
+}
+
+void submit_admin_call(CoreContext& context, std::unique_ptr<AdminCall> call) {
+  context.router().call<&ControllerClient::change_catalog, &finish_admin_call>(kControllerCore,
+                                                                               std::move(call));
+}
+
+bool still_allowed(const CoreContext& context, const AdminCall& call) {
+  return !call.authorization_known ||
+         (context.knows_authorization() &&
+          context.cluster().authorization_changed_at(call.client.principal, !call.client.groups.empty()) <=
+              *call.authorization_known);
+}
+
+}  // namespace esc::broker

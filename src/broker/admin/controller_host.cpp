@@ -1,0 +1,59 @@
+#include "controller_host.h"
+
+#include <algorithm>
+
+#include "../core/every_core.h"
+#include "../core/settings.h"
+
+namespace esc::broker {
+namespace {
+
+Limit limit_of(catalog::Limit limit) {
+  switch (limit) {
+    case catalog::Limit::topics: return Limit::topics;
+    case catalog::Limit::partitions: return Limit::partitions;
+    case catalog::Limit::users: return Limit::users;
+    case catalog::Limit::acls: return Limit::acls;
+    case catalog::Limit::quotas: return Limit::quotas;
+    case catalog::Limit::settings: return Limit::settings;
+  }
+  ESC_UNREACHABLE("limit of the catalog");
+}
+
+// The local replicas suffice, because every node replicates every Raft group.
+void find_member(Router& router, NodeId node, std::function<void(bool)> then) {
+  const auto counts = [node](CoreContext& target) {
+    return std::ranges::any_of(target.local_groups(),
+                               [node](const replica::RaftGroup* group) { return group->may_count(node); });
+  };
+  ask_every_core(router, counts, [next = std::move(then)](const auto& cores) {
+    next(std::ranges::any_of(cores, [](const auto& core) { return core.answer; }));
+  });
+}
+
+}  // namespace
+
+controller::Host controller_host(CoreContext& context, peer::Rpc& rpc) {
+  const BrokerOptions& options = context.options();
+  Router& router = context.router();
+  return {.env = context.env(),
+          .log = context.log(),
+          .rpc = rpc,
+          .options = options,
+          .file_options = context.file_options(),
+          .consumer_times = to_catalog(options.groups_options.consumer_times),
+          .accepts_tokens = options.tokens != nullptr,
+          .token_may_administer = options.token_may_administer(),
+          .injected_bug = options.controller_bug,
+          .cores = [&router] { return router.cores(); },
+          .time = [&router] { return router.time(); },
+          .shutting_down = [&context] { return context.shutting_down(); },
+          .had_leader = [&router](RaftGroupId id) { return router.group_table().had_leader(id); },
+          .find_member = std::bind_front(&find_member, std::ref(router)),
+          .count_rejection =
+              [&context](catalog::Limit limit, const std::string& subject) {
+                context.limits().reject(limit_of(limit), subject);
+              }};
+}
+
+}  // namespace esc::broker

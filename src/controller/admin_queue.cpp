@@ -1,0 +1,269 @@
+#include "admin_queue.h"
+
+#include <algorithm>
+#include <span>
+
+#include "esc/catalog/node_settings.h"
+#include "esc/catalog/placement.h"
+#include "esc/catalog/validation.h"
+#include "esc/controller/admin_codec.h"
+
+namespace esc::controller {
+namespace {
+
+// Returns true if the request may have revoked a permission. This includes a request that found nothing to
+// remove, because a retry after a lost response must also wait until the revocation is in effect.
+bool revokes(const Host& host, const catalog::CatalogRequest& admin_request) {
+  const bool is_gone = admin_request.outcome.code == wire::ErrorCode::resource_not_found;
+  if (admin_request.outcome.code != wire::ErrorCode::none && !is_gone) return false;
+  // Creating a user shuts out token clients with the same name, and creating a locked user also shuts out
+  // mTLS clients. Joining a user group can activate DENY ACLs.
+  if (const auto* const user = std::get_if<catalog::ChangeUser>(&admin_request.asked)) {
+    return user->existing != catalog::ChangeUser::Existing::rejected || host.accepts_tokens ||
+           user->locked == catalog::FlagChange::yes || user->changes_groups();
+  }
+  if (const auto* const rules = std::get_if<catalog::ChangeAcls>(&admin_request.asked)) {
+    return !rules->removed.empty() || rules->added.empty() ||
+           std::ranges::any_of(
+               rules->added, [](const auth::Acl& rule) { return rule.permission == auth::Permission::deny; });
+  }
+  if (const auto* const settings = std::get_if<catalog::ConfigureOwner>(&admin_request.asked))
+    return std::ranges::any_of(settings->wanted.changes, catalog::is_about_access,
+                               &catalog::ConfigChange::key);
+  return std::holds_alternative<catalog::RemoveUser>(admin_request.asked);
+}
+
+bool depends_on_group_count(const catalog::CatalogRequest& admin_request) {
+  return std::holds_alternative<catalog::CreateTopic>(admin_request.asked) ||
+         std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked);
+}
+
+void drop_half(catalog::CatalogCommand& command) {
+  auto* const acls = std::get_if<catalog::command::ChangeAcls>(&command);
+  if (acls != nullptr && acls->added.size() > 1) acls->added.resize(acls->added.size() / 2);
+}
+
+}  // namespace
+
+void AdminQueue::enqueue(AdminBatch& batch) {
+  batch.cursor = batch.committed = batch.expected = 0;
+  batch.term = Term(0);
+  batch.lost_leadership_at = 0;
+  batch.settle_rejected();
+  batches_.push_back(batch);
+}
+
+std::uint32_t AdminQueue::do_work(Nanos now, Index known, bool sized) {
+  const std::uint32_t replied = reply_to_revocations(known);
+  if (replied > 0 || batches_.empty() || batches_.front().asking) return replied;
+  AdminBatch& batch = batches_.front();
+  if (!batch.was_applied) {
+    if (batch.cursor == 0 && !batch.still_allowed()) batch.reject_outdated();
+    if (group_.leading() && (batch.term == Term(0) || batch.term == group_.term())) {
+      batch.term = group_.term();
+      if (!sized && std::ranges::any_of(batch.admin_requests, depends_on_group_count)) return 0;
+      if (upgrade_.initial_level_pending() || !propose(batch)) return 0;
+    } else {
+      if (!settle_last(batch, now)) return 0;
+      if (hand_over(batch)) return 1;
+      reject_rest(batch);
+    }
+    batch.was_applied = true;
+  }
+  if (batch.last_index > known || !known_everywhere(batch, now)) return 0;
+  batches_.pop_front();
+  note_revocations(batch, batch.admin_requests.size());
+  reply(batch);
+  return 1;
+}
+
+// --- revocations -----------------------------------------------------------------------------------
+
+// Marks the batch as a revocation if one of its first `admin_requests` entries, which are applied, revokes a
+// permission.
+void AdminQueue::note_revocations(AdminBatch& batch, std::size_t admin_requests) const {
+  if (batch.validate_only || host_.injected_bug == InjectedBug::revoked_early) return;
+  if (std::ranges::none_of(
+          std::span(batch.admin_requests).first(admin_requests),
+          [&](const catalog::CatalogRequest& admin_request) { return revokes(host_, admin_request); }))
+    return;
+  batch.revoked_at = host_.env.clock.since_boot();
+  // An earlier change may have removed the permission, and other nodes may not have applied it yet.
+  batch.last_index = std::max(batch.last_index, master_.applied());
+}
+
+void AdminQueue::reply(AdminBatch& batch) {
+  if (batch.revoked_at == 0) return batch.complete();
+  revocations_.push_back(batch);
+}
+
+std::uint32_t AdminQueue::reply_to_revocations(Index known) {
+  std::uint32_t replied = 0;
+  revocations_.for_each([&](AdminBatch& batch) {
+    if (!holds_everywhere(batch, known)) {
+      if (!host_.shutting_down()) return;
+      for (catalog::CatalogRequest& admin_request : batch.admin_requests) {
+        if (!revokes(host_, admin_request)) continue;
+        admin_request.reject(
+            wire::ErrorCode::request_timed_out,
+            "the change was applied, but this node is shutting down; an isolated node may use the "
+            "previous state for up to 6 seconds");
+      }
+    }
+    ++replied;
+    batch.unlink();
+    batch.complete();
+  });
+  return replied;
+}
+
+// Returns true if every node has applied the change or no longer has a lease from before it.
+bool AdminQueue::holds_everywhere(const AdminBatch& batch, Index known) const {
+  const Nanos now = host_.env.clock.since_boot();
+  if (now >= batch.revoked_at + AuthorizationLease::kOver) return true;
+  if (batch.last_index > known) return false;
+  return std::ranges::all_of(catalog::listed_nodes(master_, host_.options), [&](const NodeRecord& node) {
+    const NodeId id = node.node;
+    return id == host_.options.node || catalog_progress_.knows(id, batch.last_index) ||
+           leases_.are_over(id, batch.revoked_at, now);
+  });
+}
+
+// --- proposals -------------------------------------------------------------------------------------
+
+catalog::ValidationContext AdminQueue::validation_context(const AdminBatch& batch) const {
+  return {.options = host_.options,
+          .file_options = host_.file_options,
+          .consumer_times = host_.consumer_times,
+          .token_may_administer = host_.token_may_administer,
+          .level = group_.level(),
+          .now = host_.time(),
+          .groups_in_use = catalog::groups_in_use(host_.options, host_.had_leader),
+          .prng = host_.env.prng,
+          .on_limit = [this, &batch](catalog::Limit limit, const std::string& subject) {
+            if (!batch.validate_only) host_.count_rejection(limit, subject);
+          }};
+}
+
+// Proposes the admin requests one at a time, validating each after the previous one is applied. Returns true
+// when all outcomes are final.
+bool AdminQueue::propose(AdminBatch& batch) {
+  if (batch.validate_only && master_.applied() >= batch.last_index) validate(batch);
+  while (master_.applied() >= batch.last_index) {
+    batch.committed = std::max(batch.committed, batch.expected);
+    if (batch.cursor == batch.admin_requests.size()) return stands(batch);
+    catalog::CatalogRequest& admin_request = batch.admin_requests[batch.cursor];
+    std::optional<catalog::CatalogCommand> command;
+    if (!admin_request.settled)
+      command = catalog::validate_request(validation_context(batch), master_, admin_request);
+    if (command && host_.injected_bug == InjectedBug::half_a_change) drop_half(*command);
+    if (command) {
+      const auto index =
+          group_.append_command(logfmt::EntryKind::metadata, PartitionId(0), catalog::encode(*command));
+      if (!index && index.error() == Errc::busy) return false;  // retry in the next iteration
+      if (index) {
+        batch.last_index = *index;
+        batch.expected = batch.cursor + 1;
+      } else {
+        admin_request.reject(wire::ErrorCode::not_controller,
+                             "Raft group 0 cannot accept changes: " + std::string(to_string(index.error())));
+      }
+    }
+    ++batch.cursor;
+  }
+  return false;
+}
+
+// Handles a validate_only batch. The changes are applied to a copy of the catalog, so that each request sees
+// the effects of the earlier ones.
+void AdminQueue::validate(AdminBatch& batch) {
+  const catalog::ValidationContext context = validation_context(batch);
+  std::optional<catalog::Catalog> copy;
+  while (batch.cursor < batch.admin_requests.size()) {
+    catalog::CatalogRequest& admin_request = batch.admin_requests[batch.cursor++];
+    if (admin_request.settled) continue;
+    const auto command = catalog::validate_request(context, copy ? *copy : master_, admin_request);
+    if (!command || batch.cursor == batch.admin_requests.size()) continue;
+    if (!copy) copy = master_;
+    copy->apply(copy->applied().next(), catalog::encode(*command));
+  }
+}
+
+// Returns true if all outcomes are final. Rejections and no-op changes commit nothing, and a deposed leader
+// could base them on a stale catalog. They are final only after a majority confirms the leadership.
+bool AdminQueue::stands(AdminBatch& batch) {
+  if (batch.committed == batch.admin_requests.size()) return true;
+  batch.asking = true;
+  batch.led.context = &batch;
+  batch.led.done = [](replica::CommitWaiter& waiter, Errc code) {
+    AdminBatch& asked = *static_cast<AdminBatch*>(waiter.context);
+    asked.asking = false;
+    if (code == Errc::ok) asked.committed = asked.admin_requests.size();
+  };
+  group_.confirm_leadership(batch.led);
+  return !batch.asking && batch.committed == batch.admin_requests.size();
+}
+
+// Resolves the last proposal after a loss of leadership, and returns false while it must wait. Once an entry
+// of the new leader is committed locally, the catalog shows whether the proposal survived. If it did, the
+// outcomes up to it are final. The remaining requests are reopened for the new leader.
+bool AdminQueue::settle_last(AdminBatch& batch, Nanos now) {
+  if (batch.expected > batch.committed) {
+    catalog::CatalogRequest& last = batch.admin_requests[batch.expected - 1];
+    if (batch.lost_leadership_at == 0) batch.lost_leadership_at = now;
+    const bool patient = now - batch.lost_leadership_at < kLeaderTimeout && !host_.shutting_down() &&
+                         !(batch.automatic && group_.leader() == NodeId(0));
+    if (!group_.caught_up() && patient) return false;
+    const bool forgets = host_.injected_bug == InjectedBug::last_change_forgotten;
+    if (!group_.caught_up()) {
+      last.reject(
+          wire::ErrorCode::request_timed_out,
+          "this node lost leadership before the change was confirmed; check whether the change was applied");
+      last.settled = true;
+    } else if (catalog::is_reflected_in_catalog(master_, last) && !forgets) {
+      batch.committed = batch.expected;
+    }
+    batch.expected = batch.committed;
+  }
+  for (std::size_t i = batch.committed; i < batch.admin_requests.size(); ++i) {
+    if (!batch.admin_requests[i].settled) batch.admin_requests[i].reopen();
+  }
+  return true;
+}
+
+// Automatic topic creation is not forwarded while there is no leader.
+bool AdminQueue::hand_over(AdminBatch& batch) {
+  if (!batch.forward) return false;
+  if (batch.automatic && group_.leader() == NodeId(0)) return false;
+  for (std::size_t i = 0; i < batch.committed; ++i) batch.admin_requests[i].settled = true;
+  note_revocations(batch, batch.committed);
+  batch.last_index = master_.applied();
+  batches_.pop_front();
+  batch.forward();
+  return true;
+}
+
+// Rejects the remaining requests with NOT_CONTROLLER (41), which guarantees that they were not applied and
+// never will be.
+void AdminQueue::reject_rest(AdminBatch& batch) {
+  for (std::size_t i = batch.committed; i < batch.admin_requests.size(); ++i) {
+    catalog::CatalogRequest& admin_request = batch.admin_requests[i];
+    if (!admin_request.settled)
+      admin_request.reject(wire::ErrorCode::not_controller,
+                           "this node is not the controller; see controller_id in the metadata");
+  }
+  batch.last_index = batch.committed == 0 ? Index(0) : master_.applied();
+}
+
+// Returns true if the change has reached every connected node that reports its progress in time.
+bool AdminQueue::known_everywhere(AdminBatch& batch, Nanos now) {
+  if (batch.last_index == Index(0)) return true;
+  if (batch.known_since == 0) batch.known_since = now;
+  return std::ranges::all_of(catalog::listed_nodes(master_, host_.options), [&](const NodeRecord& node) {
+    const NodeId id = node.node;
+    return id == host_.options.node || !group_.linked(id) || group_.level_max(id) < kLevelOfCatalogProgress ||
+           catalog_progress_.has(id, batch.last_index, batch.known_since, now);
+  });
+}
+
+}  // namespace esc::controller

@@ -1,0 +1,78 @@
+// Applies changes to the catalog (the cluster metadata) on the leader of Raft group 0, one AdminBatch at a
+// time. A batch holds one or more admin requests, such as one for each topic to create, and each admin
+// request gets its own outcome.
+//
+//   validate -> append to the Raft log -> commit -> apply on all cores and reachable nodes -> reply
+//
+// If the node is not the leader or loses leadership, the remaining changes are forwarded to the new leader.
+//
+// The reply to a change that revokes permissions is delayed until no node can use the old permissions
+// (authorization_lease.h). Later batches do not wait for that reply.
+//
+// Threading: the core of Raft group 0. Memory: uses the heap, because this is not a hot path.
+#pragma once
+
+#include "catalog_progress.h"
+#include "esc/catalog/validation.h"
+#include "esc/controller/authorization_lease.h"
+#include "esc/controller/operations.h"
+#include "upgrade.h"
+
+namespace esc::controller {
+
+class AdminQueue {
+ public:
+  // `group` is Raft group 0, and `master` is its committed catalog. `leases` tracks the authorization leases
+  // of the other nodes.
+  AdminQueue(const Host& host, replica::RaftGroup& group, const catalog::Catalog& master,
+             const Upgrade& upgrade, const GivenLeases& leases)
+      : host_(host), group_(group), master_(master), upgrade_(upgrade), leases_(leases) {}
+  AdminQueue(const AdminQueue&) = delete;
+  AdminQueue& operator=(const AdminQueue&) = delete;
+
+  // Queues a batch. Admin requests that the API handler has already rejected are skipped and keep their
+  // error.
+  void enqueue(AdminBatch& batch);
+  // Advances the oldest batch. `known` is the highest Raft index of the catalog that all cores of this node
+  // have applied. `sized` is the result of InitialSizing::advance().
+  std::uint32_t do_work(Nanos now, Index known, bool sized);
+  // Replies to a finished batch. The reply to a revocation is delayed.
+  void reply(AdminBatch& batch);
+  // Stores the report from `node` that it has applied the catalog up to `index`.
+  void known_at(NodeId node, Index index) { catalog_progress_.hear(node, index); }
+
+ private:
+  [[nodiscard]] catalog::ValidationContext validation_context(const AdminBatch& batch) const;
+  [[nodiscard]] bool propose(AdminBatch& batch);
+  void validate(AdminBatch& batch);
+  // Returns true if all outcomes are final. Some outcomes, such as rejections, need no Raft log entry. A
+  // leader that has been deposed without noticing could base them on a stale catalog. They therefore become
+  // final only after a majority confirms this node's leadership.
+  [[nodiscard]] bool stands(AdminBatch& batch);
+  // Determines whether the batch's last proposal was committed, after this node has lost leadership. Returns
+  // false if that is not known yet and the caller must try again later.
+  [[nodiscard]] bool settle_last(AdminBatch& batch, Nanos now);
+  // Returns a batch to its submitter, which forwards it to the leader. Returns false if the batch must not be
+  // forwarded, for example because another node has already forwarded it to this node.
+  [[nodiscard]] bool hand_over(AdminBatch& batch);
+  void reject_rest(AdminBatch& batch);
+  // Returns true when the reply need not wait any longer for other nodes to apply the change. The wait has a
+  // timeout. The reply does not wait for disconnected nodes, or for nodes below kLevelOfCatalogProgress.
+  [[nodiscard]] bool known_everywhere(AdminBatch& batch, Nanos now);
+  void note_revocations(AdminBatch& batch, std::size_t admin_requests) const;
+  // Returns true if no node can use the revoked permission anymore. For each node, either the node has
+  // applied the revocation, or all leases that it obtained before the revocation have expired.
+  [[nodiscard]] bool holds_everywhere(const AdminBatch& batch, Index known) const;
+  std::uint32_t reply_to_revocations(Index known);
+
+  const Host& host_;
+  replica::RaftGroup& group_;
+  const catalog::Catalog& master_;
+  const Upgrade& upgrade_;
+  const GivenLeases& leases_;
+  CatalogProgress catalog_progress_;
+  IntrusiveList<AdminBatch> batches_;
+  IntrusiveList<AdminBatch> revocations_;  // applied revocations whose replies are delayed
+};
+
+}  // namespace esc::controller

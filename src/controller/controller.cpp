@@ -1,0 +1,96 @@
+#include "esc/controller/controller.h"
+
+#include "admin_queue.h"
+#include "esc/peer/services.h"
+#include "forwarded_batches.h"
+#include "initial_sizing.h"
+#include "lease_granter.h"
+#include "node_admin.h"
+#include "upgrade.h"
+
+namespace esc::controller {
+
+struct Controller::Parts {
+  Host host;
+  replica::RaftGroup& group;
+  CommittedCatalog& committed;
+  Upgrade upgrade{host, group, committed.state()};
+  NodeAdmin nodes{host, group, upgrade};
+  LeaseGranter leases{host, group, committed.state()};
+  InitialSizing sizing{host, group, committed.state()};
+  ForwardedBatches forwarded{host.rpc};
+  AdminQueue queue{host, group, committed.state(), upgrade, leases.given()};
+};
+
+Controller::Controller(Host host, replica::RaftGroup& group, CommittedCatalog& catalog)
+    : parts_(new Parts{.host = std::move(host), .group = group, .committed = catalog}) {}
+
+Controller::~Controller() = default;
+
+std::optional<catalog::Update> Controller::next(std::optional<Index> known) {
+  return parts_->committed.next(known);
+}
+
+catalog::FeedStatus Controller::status() const {
+  const replica::RaftGroup& group = parts_->group;
+  return {.leader = group.leader(),
+          .caught_up = group.caught_up() && !initial_level_pending(),
+          .newest = parts_->committed.state().applied(),
+          .level = group.level()};
+}
+
+void Controller::submit(AdminBatch& batch) {
+  parts_->queue.enqueue(batch);
+}
+
+void Controller::submit(NodeChangeRequest& request) {
+  parts_->nodes.enqueue(request);
+}
+
+void Controller::submit(FeatureLevelRequest& request) {
+  parts_->upgrade.enqueue(request);
+}
+
+void Controller::complete(AdminBatch& batch) {
+  parts_->queue.reply(batch);
+}
+
+void Controller::serve(const peer::RpcCaller& caller, ByteView payload) {
+  Parts& parts = *parts_;
+  const NodeId from = caller.address.node;
+  switch (caller.service.kind) {
+    case peer::kServiceAdmin:
+      if (AdminBatch* const batch = parts.forwarded.accept(caller, payload)) submit(*batch);
+      return;
+    case peer::kServiceCreateTopics:
+      if (!parts.host.options.auto_create_topics || !leading()) return;
+      if (AdminBatch* const batch = parts.forwarded.accept_topics(payload, parts.committed.state()))
+        submit(*batch);
+      return;
+    case peer::kServiceLevels: return parts.upgrade.on_heard(payload);
+    case peer::kServiceCatalogKnown: return parts.queue.known_at(from, Index(caller.service.tag));
+    case peer::kServiceHome: return parts.nodes.on_address_report(from, payload);
+    case peer::kServiceCoresRequest: return parts.sizing.on_request(caller);
+    case peer::kServiceLease: return parts.leases.on_request(caller);
+    default: return;
+  }
+}
+
+std::uint32_t Controller::do_work(Nanos now, const HostProgress& progress) {
+  Parts& parts = *parts_;
+  std::uint32_t work = parts.upgrade.do_work(now, progress.level);
+  if (!progress.started) return work;
+  parts.leases.do_work();
+  work += parts.nodes.do_work(now, parts.committed.state(), progress.applied);
+  return work + parts.queue.do_work(now, progress.applied, parts.sizing.advance(now));
+}
+
+bool Controller::leading() const {
+  return parts_->group.leading();
+}
+
+bool Controller::initial_level_pending() const {
+  return parts_->upgrade.initial_level_pending();
+}
+
+}  // namespace esc::controller
