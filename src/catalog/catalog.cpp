@@ -161,7 +161,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
   const bool of_level_4 = !logouts_.empty() || std::ranges::any_of(users_, [](const auto& named) {
     return named.second.origin != CredentialOrigin::unrecorded || !named.second.groups.empty();
   });
-  const bool of_level_3 = !users_.empty() || !acls_.empty() || !quotas_.empty();
+  const bool of_level_3 = !users_.empty() || !acls_.empty() || !quotas_.empty() || of_level_4;
   const bool of_level_2 =
       !leader_preferences_.empty() || !settings_.empty() || groups_ != RaftGroupCount() || of_level_3;
   const bool with_nodes = !nodes_.nodes.empty() || of_level_2;

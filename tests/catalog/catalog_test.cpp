@@ -459,5 +459,35 @@ TEST(Catalog, a_command_of_a_later_release_is_not_taken_for_one_of_this) {
     EXPECT_TRUE(Catalog().apply(++index, command).unknown);
 }
 
+// Each part raises the version of the saved state. A token's user can log out of a cluster without users.
+TEST(Catalog, every_combination_of_its_parts_survives_a_checkpoint) {
+  const std::vector<CatalogCommand> parts = {
+      command::CreateTopic{topic(1, "orders", 1, 2)},
+      command::SetNodes{{.nodes = {{.node = NodeId(4)}}, .removed = {}}},
+      command::SetLeaderPreference{{.group = RaftGroupId(1), .nodes = {NodeId(4)}}},
+      command::SetSettings{{.type = SettingsOwner::kNode, .name = {}}, {{"num.partitions", "3"}}},
+      command::SetRaftGroupCount{{.groups = 4, .later = 1}},
+      command::SetUser{{.name = "alice"}},
+      command::ChangeAcls{.removed = {}, .added = {{.resource = "orders", .principal = "User:bob"}}},
+      command::SetQuota{{.named = QuotaEntity::kUser}, {{"producer_byte_rate", 1.0}}},
+      command::SetUserOfLevel4{{.name = "bob", .groups = {"ops"}}},
+      command::SetLogouts{"carol", {.sessions = {5}}}};
+  const auto contents = [](const Catalog& of) {
+    return std::tuple(of.partition_count(), of.nodes(), of.leader_preferences(), of.settings(), of.groups(),
+                      of.users(), of.all_acls(), of.quotas(), of.logouts());
+  };
+  for (std::uint32_t chosen = 0; chosen < 1U << parts.size(); ++chosen) {
+    Catalog catalog;
+    for (std::uint32_t i = 0; i < parts.size(); ++i) {
+      if ((chosen >> i & 1U) != 0) catalog.apply(Index(i + 1), encode(parts[i]));
+    }
+    std::vector<std::byte> state;
+    catalog.save(state);
+    Catalog loaded;
+    ASSERT_TRUE(loaded.load(state).has_value()) << chosen;
+    ASSERT_TRUE(contents(loaded) == contents(catalog)) << chosen;
+  }
+}
+
 }  // namespace
 }  // namespace esc::catalog
