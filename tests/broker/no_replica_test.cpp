@@ -9,6 +9,7 @@
 #include "esc/wire/api/heartbeat.h"
 #include "esc/wire/api/init_producer_id.h"
 #include "esc/wire/api/list_offsets.h"
+#include "esc/wire/api/metadata.h"
 #include "esc/wire/api/offset_for_leader_epoch.h"
 #include "esc/wire/record_batch.h"
 #include "world.h"
@@ -162,6 +163,23 @@ TEST_P(WithoutReplica, a_call_to_its_leader_times_out) {
   }
   ASSERT_TRUE(world.turn_until([&] { return received.size() == 2; }));
   EXPECT_EQ(received, (std::vector{true, false}));
+}
+
+TEST(ReplicaLists, omit_the_nodes_without_a_replica) {
+  World world(3);
+  world.apply_topic("orders", {1});
+  world.group_table().set_replicas(RaftGroupId(1), {NodeId(3), NodeId(2)});
+  const auto described = [&world] {
+    const auto partition =
+        world.call<wire::MetadataResponse>(wire::MetadataRequest{}, 12).topics[0].partitions[0];
+    const auto copy = [](const auto& ids) { return std::vector(ids.begin(), ids.end()); };
+    return std::vector{copy(partition.replica_nodes), copy(partition.isr_nodes),
+                       copy(partition.offline_replicas)};
+  };
+  using Lists = std::vector<std::vector<std::int32_t>>;
+  EXPECT_EQ(described(), (Lists{{3, 2}, {2, 3}, {}}));
+  world.broker->context().cluster().set_gone({NodeId(1), NodeId(3)});
+  EXPECT_EQ(described(), (Lists{{3, 2}, {2}, {3}}));
 }
 
 }  // namespace

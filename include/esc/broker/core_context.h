@@ -54,8 +54,10 @@ class CoreContext {
 
   [[nodiscard]] ClusterView& cluster() { return cluster_; }
   [[nodiscard]] const ClusterView& cluster() const { return cluster_; }
-  // Returns the number of nodes, because every node stores every partition.
-  [[nodiscard]] std::size_t replication_factor() const { return cluster_.nodes().size(); }
+  // Returns the replication factor of new topics, which is that of Raft group 0.
+  [[nodiscard]] std::size_t replication_factor() const {
+    return cluster_.replicas(catalog::kCatalogGroup).size();
+  }
   // Records whether this core's copy of the catalog (the cluster metadata) has caught up, and notifies the
   // core's Raft groups.
   void set_catalog_current(bool current);

@@ -50,7 +50,7 @@ struct AdminRequests {
     const auto* const partition = ClusterView::partition(view, asked.partition_index);
     if (partition == nullptr) return reject(wire::ErrorCode::unknown_topic_or_partition, "no such partition");
     if (!asked.replicas) return reject(wire::ErrorCode::no_reassignment_in_progress, kNothingMoves);
-    if (!names_every_node(context.cluster(), *asked.replicas))
+    if (!names_every_replica(context.cluster(), partition->group, *asked.replicas))
       return reject(wire::ErrorCode::invalid_replica_assignment, kEveryNode);
     catalog::ChooseLeader admin_request{.topic = std::string(topic), .partition = asked.partition_index};
     for (const std::int32_t node : *asked.replicas)

@@ -71,7 +71,8 @@ void handle_create_topics(Broker& broker, Request& request) {
           wire::ErrorCode::invalid_request,
           "specify either a partition count and replication factor or a replica assignment, not both");
     for (const auto& assignment : topic.assignments) {
-      if (names_every_node(broker.context().cluster(), assignment.broker_ids)) continue;
+      if (names_every_replica(broker.context().cluster(), catalog::kCatalogGroup, assignment.broker_ids))
+        continue;
       admin_request.reject(wire::ErrorCode::invalid_replica_assignment,
                            "every partition is replicated on all " +
                                std::to_string(broker.context().replication_factor()) +

@@ -14,31 +14,31 @@ bool is_in_sync(const ClusterView& cluster, RaftGroupId group, const NodeView& n
 }
 
 Replicas list(const ClusterView& cluster, RaftGroupId group, std::span<std::int32_t> room) {
-  const std::vector<NodeView>& nodes = cluster.nodes();
-  const auto all = room.first(nodes.size());
-  std::ranges::transform(cluster.replicas(group), all.begin(), to_wire);
+  const std::vector<NodeId>& replicas = cluster.replicas(group);
+  const auto all = room.first(replicas.size());
+  std::ranges::transform(replicas, all.begin(), to_wire);
   std::size_t in_sync = 0;
   std::size_t offline = 0;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const std::int32_t id = to_wire(nodes[i].record.node);
+  for (const NodeView& node : cluster.nodes()) {
+    if (std::ranges::find(replicas, node.record.node) == replicas.end()) continue;
+    const std::int32_t id = to_wire(node.record.node);
     // In-sync nodes fill from the front and offline nodes from the back. A lagging node is in neither list.
-    if (is_in_sync(cluster, group, nodes[i])) room[nodes.size() + in_sync++] = id;
-    if (nodes[i].gone) room[room.size() - ++offline] = id;
+    if (is_in_sync(cluster, group, node)) room[all.size() + in_sync++] = id;
+    if (node.gone) room[room.size() - ++offline] = id;
   }
-  return {.all = all, .in_sync = room.subspan(nodes.size(), in_sync), .offline = room.last(offline)};
+  return {.all = all, .in_sync = room.subspan(all.size(), in_sync), .offline = room.last(offline)};
 }
 
 }  // namespace
 
-bool names_every_node(const ClusterView& cluster, std::span<const std::int32_t> ids) {
-  const auto named = [&](const NodeView& node) {
-    return std::ranges::count(ids, to_wire(node.record.node)) == 1;
-  };
-  return ids.size() == cluster.nodes().size() && std::ranges::all_of(cluster.nodes(), named);
+bool names_every_replica(const ClusterView& cluster, RaftGroupId group, std::span<const std::int32_t> ids) {
+  return std::ranges::is_permutation(cluster.replicas(group), ids, {}, to_wire);
 }
 
 std::span<const Replicas> list_replicas(const ClusterView& cluster, Request& request) {
-  const std::size_t each = 2 * cluster.nodes().size();
+  std::size_t each = 0;
+  for (RaftGroupId id(0); id.value() < cluster.group_count(); ++id)
+    each = std::max(each, 2 * cluster.replicas(id).size());
   const auto lists = request.memory.allocate<Replicas>(cluster.group_count());
   const auto room = request.memory.allocate<std::int32_t>(each * cluster.group_count());
   if (lists.data() == nullptr || room.data() == nullptr) return {};

@@ -1,6 +1,6 @@
 // Builds the partition descriptions in Metadata responses: leader, replicas, in-sync and offline replicas.
 //
-// Every node has a replica of every partition, so all partitions of a Raft group share the same lists.
+// All partitions of a Raft group share the same lists.
 #pragma once
 
 #include "../core/request_fields.h"
@@ -16,8 +16,9 @@ struct Replicas {
   bool leader_is_advertised = true;  // false if the leader has no address for the client's listener
 };
 
-// Returns true if a replica assignment lists every node exactly once.
-[[nodiscard]] bool names_every_node(const ClusterView& cluster, std::span<const std::int32_t> ids);
+// Returns true if a replica assignment lists each node of the Raft group exactly once.
+[[nodiscard]] bool names_every_replica(const ClusterView& cluster, RaftGroupId group,
+                                       std::span<const std::int32_t> ids);
 
 // Returns the lists indexed by Raft group, in the request's memory. The span is empty if allocation fails.
 [[nodiscard]] std::span<const Replicas> list_replicas(const ClusterView& cluster, Request& request);
