@@ -27,16 +27,21 @@ Rpc::Tag Rpc::call(RpcAddress to, const RpcMethod& method, std::vector<std::byte
                    Fallback fallback) {
   ESC_ASSERT(method.resend_after > 0);
   Pending& added = add(to, method, std::move(done));
-  added.resends = true;
   added.request = std::move(request);
   added.fallback = std::move(fallback);
-  if (!shut_down_) transmit(added);
+  if (shut_down_) {
+    clock_.arm(added, added.expires_at);
+  } else {
+    transmit(added);
+  }
   return added.tag;
 }
 
 std::optional<Rpc::Tag> Rpc::call_once(RpcAddress to, const RpcMethod& method, ByteView request, Done done) {
   if (shut_down_ || !notify(to, {.kind = method.kind, .tag = next_tag_}, request)) return std::nullopt;
-  return add(to, method, std::move(done)).tag;
+  Pending& added = add(to, {.kind = method.kind, .timeout = method.timeout}, std::move(done));
+  clock_.arm(added, added.expires_at);
+  return added.tag;
 }
 
 Rpc::Pending& Rpc::add(RpcAddress to, const RpcMethod& method, Done done) {
@@ -50,7 +55,6 @@ Rpc::Pending& Rpc::add(RpcAddress to, const RpcMethod& method, Done done) {
   call.fire = [](io::Timer& timer) {
     static_cast<Rpc*>(timer.context)->on_timer(static_cast<Pending&>(timer));
   };
-  clock_.arm(call, call.expires_at);
   return call;
 }
 
@@ -101,7 +105,8 @@ void Rpc::on_response(const RpcCaller& responder, ByteView payload) {
 
 void Rpc::on_leader_changed(RaftGroupId group) {
   for (auto& [tag, call] : pending_) {
-    if (call.resends && call.to.node == NodeId(0) && call.to.group == group) clock_.arm(call, clock_.now());
+    if (call.method.resend_after > 0 && call.to.node == NodeId(0) && call.to.group == group)
+      clock_.arm(call, clock_.now());
   }
 }
 

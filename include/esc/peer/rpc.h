@@ -96,15 +96,15 @@ class Rpc {
   struct Pending : io::Timer {
     Tag tag = 0;
     RpcAddress to;
-    RpcMethod method;
+    RpcMethod method;  // `resend_after` is 0 for call_once()
     Nanos expires_at = 0;
     Done done;
-    bool resends = false;
     std::uint32_t sends = 0;
     std::vector<std::byte> request;
     Fallback fallback;
   };
 
+  // The caller must arm the timer.
   Pending& add(RpcAddress to, const RpcMethod& method, Done done);
   void transmit(Pending& call);
   void on_timer(Pending& call);

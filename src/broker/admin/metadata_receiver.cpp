@@ -70,12 +70,10 @@ std::uint32_t MetadataReceiver::do_work() {
 
 // Applies the topic's settings on followers too, because each replica compacts independently.
 void MetadataReceiver::notify_partitions(const TopicView& view) {
-  for (const replica::RaftGroup* const group : context_.local_groups()) {
-    const RaftGroupId id = group->id();
-    for (const catalog::PartitionAssignment& assignment : view.topic->partitions) {
-      replica::Partition* const partition = assignment.group == id ? group->find(assignment.id) : nullptr;
-      if (partition != nullptr) apply_to(view.settings, *partition);
-    }
+  for (const catalog::PartitionAssignment& assignment : view.topic->partitions) {
+    const replica::RaftGroup* const group = context_.router().replica_of(assignment.group);
+    replica::Partition* const partition = group == nullptr ? nullptr : group->find(assignment.id);
+    if (partition != nullptr) apply_to(view.settings, *partition);
   }
 }
 

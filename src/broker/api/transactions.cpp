@@ -65,7 +65,7 @@ std::vector<DescribedId> describe_transactions_of(Broker& broker, wire::Array<wi
   std::vector<DescribedId> all;
   for (std::size_t at = 0; at < ids.size(); ++at) {
     const RaftGroupId home = home_of_transactions(broker.context(), ids[at]);
-    if (std::ranges::count(broker.context().local_groups(), home, &replica::RaftGroup::id) == 0) continue;
+    if (broker.context().router().replica_of(home) == nullptr) continue;
     const txn::Coordinator& coordinator = broker.transactions().of(home);
     const txn::Record* const record = coordinator.state().find(ids[at]);
     const bool has_any = broker.context().cluster().level() >= txn::kSince;

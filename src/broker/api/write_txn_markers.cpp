@@ -75,8 +75,9 @@ void advance_aborts(io::Timer& timer) {
         for (PendingAbort& pending_abort : state.pending_aborts) {
           const std::int64_t producer = pending_abort.owner.producer;
           if (!has_coordinator(target.context().options(), producer)) continue;
-          for (const replica::RaftGroup* const group : target.context().local_groups())
-            if (group->id() == txn::coordinator_of(producer)) advance_abort(target, *group, pending_abort);
+          if (const replica::RaftGroup* const group =
+                  target.context().router().replica_of(txn::coordinator_of(producer)))
+            advance_abort(target, *group, pending_abort);
         }
       },
       [&broker, &request, &state](auto&) {

@@ -45,9 +45,8 @@ NodeId ServiceRouter::leader(RaftGroupId group) const {
 bool ServiceRouter::send(peer::RpcAddress to, peer::Service service, ByteView payload) {
   const Router& router = context_.router();
   const NodeId self = context_.options().node;
-  if (replica::RaftGroup* const group = router.replica_of(to.group); group != nullptr && to.node != self)
-    return group->send_service(to.node, service, payload);
   const std::optional<CoreId> core = router.group_table().core(to.group);
+  if (core == router.self() && to.node != self) return send_on_link(to, service, payload);
   if (core) post(*core, {.address = {to.group, self}, .service = service}, to.node, payload);
   return core.has_value();
 }
@@ -84,8 +83,12 @@ void ServiceRouter::arrive(Message& message) {
 
 void ServiceRouter::deliver(const Message& message) {
   if (message.to == context_.options().node) return receive(message.sender, message.payload);
-  if (replica::RaftGroup* const group = context_.router().replica_of(message.sender.address.group))
-    static_cast<void>(group->send_service(message.to, message.sender.service, message.payload));
+  send_on_link({message.sender.address.group, message.to}, message.sender.service, message.payload);
+}
+
+bool ServiceRouter::send_on_link(peer::RpcAddress to, peer::Service service, ByteView payload) {
+  replica::RaftGroup* const group = context_.router().replica_of(to.group);
+  return group != nullptr && group->send_service(to.node, service, payload);
 }
 
 }  // namespace esc::broker

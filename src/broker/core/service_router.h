@@ -46,6 +46,7 @@ class ServiceRouter final : private peer::RpcTransport {
   void post(CoreId core, const peer::RpcCaller& sender, NodeId to, ByteView payload);
   void arrive(Message& message);
   void deliver(const Message& message);
+  bool send_on_link(peer::RpcAddress to, peer::Service service, ByteView payload);
 
   CoreContext& context_;
   const Serve serve_;
