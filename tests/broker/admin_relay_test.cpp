@@ -432,5 +432,21 @@ TEST(AdminRelay, a_message_that_is_cut_off_or_broken_is_no_call_and_no_answer) {
   }
 }
 
+TEST(AdminRelay, the_outcome_is_unknown_if_the_leaders_link_has_no_room_for_the_response) {
+  RelayNode node;
+  RelayNode leader;
+  AdminCall* const call = ask(node, {creation("new")});
+  auto* const batch = leader.accept(node.sent[0].service.tag, node.sent[0].payload);
+  ASSERT_NE(batch, nullptr);
+  leader.rejects = true;
+  batch->complete();
+  EXPECT_TRUE(leader.sent.empty());
+  node.turn(AdminRelay::kResponseTimeout);
+  node.turn();
+  ASSERT_EQ(node.replied.size(), 1u);
+  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
+  EXPECT_EQ(node.sent.size(), 1u) << "a creation must not be repeated";
+}
+
 }  // namespace
 }  // namespace esc::broker

@@ -1,0 +1,32 @@
+#include "world.h"
+
+namespace esc::broker::test {
+namespace {
+
+TEST(CatalogFollower, keeps_the_nodes_catalog_while_the_replica_is_behind_it) {
+  World world(3);
+  const ClusterView& cluster = world.broker->context().cluster();
+  world.apply_topic("first", {1});
+  std::vector<std::byte> older;
+  world.broker->save_metadata(catalog::kCatalogGroup, older);
+  world.apply_topic("second", {2});
+  world.apply_deletion("first");
+  const std::uint64_t version = cluster.topics_version();
+
+  ASSERT_TRUE(world.broker->load_metadata(catalog::kCatalogGroup, older).has_value());
+  world.metadata_index -= 2;
+  world.turn();
+  world.apply_topic("second", {2});
+  EXPECT_NE(committed_catalog(*world.broker).find(std::string_view("first")), nullptr);
+  EXPECT_EQ(cluster.find("first"), nullptr);
+  EXPECT_EQ(cluster.topics_version(), version);
+
+  const TopicId first = committed_catalog(*world.broker).find(std::string_view("first"))->id;
+  world.apply_metadata(catalog::command::DeleteTopic{first});
+  world.apply_topic("third", {3});
+  EXPECT_EQ(cluster.topics().size(), 2u);
+  EXPECT_NE(cluster.find("third"), nullptr);
+}
+
+}  // namespace
+}  // namespace esc::broker::test
