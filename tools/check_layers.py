@@ -78,6 +78,12 @@ MODULE_BANS = {
                "the store, the WAL or the frame ring: use replica::PartitionReader"),
     "app": (re.compile(r"\bRaftGroup::open|<shard::(Shard|Mesh)>\("), "the constructors of a node's cores and replicas: use shard::Node"),
 }
+# The only other modules that these may include, although more are in lower layers.
+MAY_INCLUDE = {
+    "catalog": {"base", "auth", "wire", "dedup"},
+    "replica": {"base", "obs", "raft", "wire", "logfmt", "dedup", "flight", "io", "wal", "store", "peer", "txn"},
+    "controller": {"base", "obs", "raft", "wire", "catalog", "io", "peer", "replica"},
+}
 # (pattern, the only files and directories of the module broker that may contain it, what to do elsewhere)
 BROKER_ACCESS = [
     (re.compile(r'[/"]broker\.h"|\.\./api/'),
@@ -91,6 +97,10 @@ BROKER_ACCESS = [
       "src/broker/fetch/fetch_wait.cpp", "src/broker/admin/metadata_receiver.cpp", "src/broker/api/describe_producers.cpp",
       "src/broker/api/transactions.cpp", "src/broker/api/write_txn_markers.cpp"),
      "the node may have no replica of a Raft group: send a RaftGroupCall or a Part, or use local_groups()"),
+    (re.compile(r"\besc/controller/(controller|committed_catalog)\.h|\bcommitted_catalog\("),
+     ("src/broker/broker.cpp", "src/broker/raft_callbacks.cpp", "src/broker/lifecycle.cpp", "src/broker/admin/controller_client.cpp",
+      "include/esc/broker/broker.h", "include/esc/broker/lifecycle.h"),
+     "the node may have no controller: read the ClusterView, and send changes to the ControllerClient"),
     (re.compile(r"\bsend_service\("), ("src/broker/core/service_router.cpp",),
      "the node may have no link of a Raft group: use peer::Rpc"),
 ]
@@ -154,6 +164,8 @@ def check_includes(path, text):
             elif module in FLOOR_OF and other != module and FLOOR_OF[other] >= FLOOR_OF[module]:
                 yield Finding(path, number, f"{module} (layer {FLOOR_OF[module]}) includes {other} (layer {FLOOR_OF[other]}): "
                                             "only lower layers may be included")
+            elif module in MAY_INCLUDE and other != module and other not in MAY_INCLUDE[module]:
+                yield Finding(path, number, f"{module} includes {other}, but may know only {', '.join(sorted(MAY_INCLUDE[module]))}")
         elif module and match.group(1) == '"' and name.startswith("..") and leaves_module(path, name):
             yield Finding(path, number, f"includes {name}: another module's private header; include a public header instead")
 

@@ -76,6 +76,19 @@ class PlantedViolations(unittest.TestCase):
         self.assertEqual([line.split(": ")[0] for line in self.findings() if "the node may have no" in line],
                          ["src/broker/api/status.cpp:1", "src/broker/api/status.cpp:2"])
 
+    def test_some_modules_know_only_listed_ones(self) -> None:
+        for module, other in (("replica", "catalog"), ("replica", "auth"), ("catalog", "raft"), ("controller", "store")):
+            self.write(f"include/esc/{module}/{other}.h", f'#pragma once\n#include "esc/base/ids.h"\n#include "esc/{other}/any.h"\n')
+        self.assertEqual([line.split(": ")[0] for line in self.findings() if "may know only" in line],
+                         [f"include/esc/{name}.h:3" for name in ("catalog/raft", "controller/store", "replica/auth", "replica/catalog")])
+
+    def test_components_reach_the_controller_through_its_client(self) -> None:
+        code = '#include "esc/controller/controller.h"\n#include "esc/controller/operations.h"\nauto& a = broker.committed_catalog();\n'
+        self.write("src/broker/admin/controller_client.cpp", code)
+        self.write("src/broker/api/topics.cpp", code)
+        self.assertEqual([line.split(": ")[0] for line in self.findings() if "no controller" in line],
+                         ["src/broker/api/topics.cpp:1", "src/broker/api/topics.cpp:3"])
+
     def test_linking_upward(self):
         self.write("src/wal/meson.build", "module_sources = files('wal.cpp')\nmodule_needs = ['replica']\n")
         self.assert_found("src/wal/meson.build", "links replica")
