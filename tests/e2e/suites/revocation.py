@@ -52,3 +52,17 @@ def logging_out_ends_one_session_on_every_node(context: Context) -> None:
     cluster.stop_all()
     cluster.start()
     check_only_the_other_works()
+
+
+@test(timeout=120)
+def a_node_with_logouts_and_no_users_restarts(context: Context) -> None:
+    settings = ("--set", "kafka.login=true", "--set", "admin.listen=127.0.0.1:0")
+    server = context.start(*settings)
+    change(server, context, "create", "ann", password="secret")
+    web = Web(web_port(server))
+    session = web.ask("POST", "/api/session", {"user": "ann", "password": "secret"}, **CONSOLE).fields["set-cookie"].partition(";")[0]
+    check_equal(web.ask("DELETE", "/api/session", Cookie=session, **CONSOLE).status, 204, "the logout")
+    change(server, context, "delete", "ann")
+    check_equal(server.stop(), 0, "the exit code")
+    server.start(*settings)
+    change(server, context, "create", "bob", password="secret")
