@@ -51,11 +51,11 @@ void ControllerClient::request_levels(FeatureLevelCall& call) {
 
 std::uint32_t ControllerClient::do_work(Nanos now) {
   const NodeId leader = follower_.leader() == context_.options().node ? NodeId(0) : follower_.leader();
-  if (follower_.started()) {
-    authorization_.do_work(follower_.sent());
-    report_address(now, leader);
+  if (follower_.started()) authorization_.do_work(follower_.sent());
+  if (leader != NodeId(0)) {
+    if (follower_.started() && services_.linked(leader)) report_address(now, leader);
+    report_progress(leader);
   }
-  report_progress(leader);
   if (!follower_.started()) return 0;
   return relay_.do_work({.now = now,
                          .leader = leader,
@@ -65,17 +65,16 @@ std::uint32_t ControllerClient::do_work(Nanos now) {
 }
 
 void ControllerClient::report_address(Nanos now, NodeId leader) {
-  const NodeId to = services_.linked(leader) ? leader : NodeId(0);
   const std::vector<std::byte> report =
-      addresses_.next_update({.now = now, .leader = to, .list = &context_.cluster().catalog().nodes()});
+      addresses_.next_update({.now = now, .leader = leader, .list = &context_.cluster().catalog().nodes()});
   if (!report.empty() &&
-      !services_.rpc().notify({catalog::kCatalogGroup, to}, {.kind = peer::kServiceHome}, report))
+      !services_.rpc().notify({catalog::kCatalogGroup, leader}, {.kind = peer::kServiceHome}, report))
     addresses_.on_send_failed();
 }
 
 void ControllerClient::report_progress(NodeId leader) {
   const Index applied = follower_.applied();
-  if (leader == NodeId(0) || (leader == reported_to_ && reported_ == applied)) return;
+  if (leader == reported_to_ && reported_ == applied) return;
   const peer::Service report{.kind = peer::kServiceCatalogKnown, .tag = applied.value()};
   if (!services_.rpc().notify({catalog::kCatalogGroup, leader}, report, {})) return;
   reported_to_ = leader;

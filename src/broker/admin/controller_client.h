@@ -35,7 +35,7 @@ class ControllerClient {
  private:
   template <class Operation>
   void submit(ControllerCall<Operation>& call);
-  // `leader` is 0 if it is unknown or this node.
+  // `leader` is another node.
   void report_address(Nanos now, NodeId leader);
   void report_progress(NodeId leader);
 
