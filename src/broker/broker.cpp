@@ -72,7 +72,8 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       committed_catalog_(std::make_unique<controller::CommittedCatalog>()),
       coordinators_(std::make_unique<Coordinators>(context_, rpc())),
       transactions_(std::make_unique<Transactions>(context_, rpc(), *coordinators_, metrics)),
-      catalog_waiters_(std::make_unique<CatalogWaiters>(context_, rpc(), request_manager_, &run_handler)),
+      catalog_waiters_(
+          std::make_unique<CatalogWaiters>(context_, *service_router_, request_manager_, &run_handler)),
       leader_hints_(std::make_unique<LeaderHints>(context_, request_manager_)),
       canaries_(std::make_unique<Canaries>(context_)),
       produce_queue_(std::make_unique<ProduceQueue>(context_, request_manager_)),

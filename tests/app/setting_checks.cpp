@@ -38,7 +38,7 @@ const broker::BrokerOptions& current_options(TestNode& node) {
   return node.broker().context().options();
 }
 
-coord::ConsumerTimes consumer_times_of(TestNode& node) {
+ConsumerTimes consumer_times_of(TestNode& node) {
   node.serve();
   return node.broker().coordinators().of(RaftGroupId(0)).options().own_consumer_times(kCheckedName);
 }

@@ -1,5 +1,5 @@
-// The options of a node that the catalog can override or that its validation reads. broker::NodeOptions adds
-// all other options.
+// The options of a node that the catalog can override or that its validation reads. broker::BrokerOptions
+// adds all other options.
 #pragma once
 
 #include <algorithm>

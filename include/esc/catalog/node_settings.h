@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "esc/base/consumer_times.h"
 #include "esc/catalog/catalog.h"
 #include "esc/catalog/node_options.h"
 #include "esc/catalog/topic_settings.h"
@@ -78,11 +79,7 @@ void take_settings(const NodeOptions& of_file, const Catalog& catalog, NodeOptio
                                                     const std::vector<ConfigChange>& changes,
                                                     bool replaces_all);
 
-// The dynamic settings of a consumer group that uses server-side assignment (KIP-848).
-struct ConsumerTimes {
-  std::int32_t session_timeout_ms = 0;
-  std::int32_t heartbeat_interval_ms = 0;
-};
+// A dynamic setting of a consumer group that uses server-side assignment (KIP-848).
 struct ConsumerGroupKey {
   std::string_view name;
   std::int32_t ConsumerTimes::* field;

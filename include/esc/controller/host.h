@@ -21,7 +21,7 @@ struct Host {
   peer::Rpc& rpc;
   const catalog::NodeOptions& options;       // with dynamic settings and the current number of Raft groups
   const catalog::NodeOptions& file_options;  // from the configuration file
-  catalog::ConsumerTimes consumer_times;     // from the configuration file
+  ConsumerTimes consumer_times;              // from the configuration file
   bool accepts_tokens = false;
   bool token_may_administer = false;
   BugInjection<InjectedBug> injected_bug;

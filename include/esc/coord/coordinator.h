@@ -41,6 +41,7 @@
 #include <vector>
 
 #include "esc/base/bug_injection.h"
+#include "esc/base/consumer_times.h"
 #include "esc/coord/proposal_queue.h"
 #include "esc/coord/state.h"
 #include "esc/coord/topics.h"
@@ -61,12 +62,6 @@ enum class InjectedBug : std::uint8_t {
   none,
   sync_before_commit,     // sends an assignment before it is committed
   generation_not_fenced,  // accepts offset commits from any generation
-};
-
-// Timing settings for members that use the KIP-848 protocol.
-struct ConsumerTimes {
-  std::int32_t session_timeout_ms = 45'000;
-  std::int32_t heartbeat_interval_ms = 5'000;  // sent to members in heartbeat responses
 };
 
 struct Options {

@@ -41,7 +41,7 @@ controller::Host controller_host(CoreContext& context, peer::Rpc& rpc) {
           .rpc = rpc,
           .options = options,
           .file_options = context.file_options(),
-          .consumer_times = to_catalog(options.groups_options.consumer_times),
+          .consumer_times = options.groups_options.consumer_times,
           .accepts_tokens = options.tokens != nullptr,
           .token_may_administer = options.token_may_administer(),
           .injected_bug = options.controller_bug,

@@ -214,7 +214,7 @@ void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
 
 std::vector<Setting> settings_of_group(const BrokerOptions& options, const catalog::Settings& own) {
   std::vector<Setting> all;
-  const catalog::ConsumerTimes built_in = to_catalog(coord::ConsumerTimes());
+  const ConsumerTimes built_in;
   for (const catalog::ConsumerGroupKey& key : catalog::group_keys()) {
     Setting& setting = all.emplace_back();
     setting.key = key.name;
@@ -223,7 +223,7 @@ std::vector<Setting> settings_of_group(const BrokerOptions& options, const catal
     if (const std::string* const value = catalog::find_setting(own, key.name))
       setting.layers.push_back({std::string(key.name), *value, Source::group});
     setting.add_file("group." + std::string(key.name),
-                     std::to_string(to_catalog(options.groups_options.consumer_times).*key.field),
+                     std::to_string(options.groups_options.consumer_times.*key.field),
                      std::to_string(built_in.*key.field));
   }
   Setting& muted = all.emplace_back();

@@ -44,7 +44,7 @@ std::uint32_t CatalogWaiters::do_work(Nanos now) {
   // Forwarding is pointless once this node can serve the requests itself.
   for (; !forwarded_.empty() && context_.cluster().current(); ++work) {
     ForwardedRequest& forwarded = forwarded_.pop_front();
-    rpc_.cancel(forwarded.tag);
+    services_.rpc().cancel(forwarded.tag);
     context_.router().reply(forwarded);
   }
   while (!waiting_.empty()) {
@@ -67,7 +67,6 @@ std::uint32_t CatalogWaiters::do_work(Nanos now) {
 
 void CatalogWaiters::pass_on(Request& request) {
   auto forwarded = std::make_unique<ForwardedRequest>();
-  forwarded->group = catalog::kCatalogGroup;
   forwarded->request = &request;
   forwarded->frame.assign(request.frame.begin(), request.frame.end());
   forwarded->deadline = request.started + kTimeout;
@@ -81,20 +80,20 @@ void CatalogWaiters::enqueue(ForwardedRequest& forwarded) {
                                .timeout = forwarded.deadline - context_.env().clock.now(),
                                .resend_after = kResendAfter};
   forwarded_.push_back(forwarded);
-  forwarded.tag = rpc_.call(
-      {.group = forwarded.group}, method, std::move(forwarded.frame),
+  forwarded.tag = services_.rpc().call(
+      {.group = catalog::kCatalogGroup}, method, std::move(forwarded.frame),
       [this, &forwarded](std::optional<peer::RpcResponse> response) {
         if (response) forwarded.answer.assign(response->payload.begin(), response->payload.end());
         forwarded.ListNode<ForwardedRequest>::unlink();
         context_.router().reply(forwarded);
       },
-      [this, &forwarded](std::uint32_t sends) { return linked_node(*forwarded.replica, sends); });
+      [this](std::uint32_t sends) { return linked_node(sends); });
 }
 
-NodeId CatalogWaiters::linked_node(const replica::RaftGroup& group, std::uint32_t turn) const {
+NodeId CatalogWaiters::linked_node(std::uint32_t turn) const {
   std::vector<NodeId> linked;
   for (const NodeView& node : context_.cluster().nodes()) {
-    if (group.linked(node.record.node)) linked.push_back(node.record.node);
+    if (services_.linked(node.record.node)) linked.push_back(node.record.node);
   }
   return linked.empty() ? NodeId(0) : linked[turn % linked.size()];
 }
@@ -144,7 +143,7 @@ void CatalogWaiters::pass_back(const Request& request) {
     answer.insert(answer.end(), bytes, bytes + piece.iov_len);
   }
   if (answer.empty()) return;  // the handler produced no response
-  rpc_.respond(request.forwarder, answer);
+  services_.rpc().respond(request.forwarder, answer);
 }
 
 }  // namespace esc::broker

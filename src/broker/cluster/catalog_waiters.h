@@ -19,12 +19,12 @@
 #include <deque>
 #include <vector>
 
+#include "../core/service_router.h"
 #include "esc/broker/request_manager.h"
-#include "esc/peer/rpc.h"
 
 namespace esc::broker {
 
-struct ForwardedRequest : RaftGroupCall, RouterOwned, ListNode<ForwardedRequest> {
+struct ForwardedRequest : Call, RouterOwned, ListNode<ForwardedRequest> {
   Request* request = nullptr;
   std::vector<std::byte> frame;   // the encoded request, without its size prefix
   std::vector<std::byte> answer;  // the response with its size prefix; empty until it arrives
@@ -37,8 +37,9 @@ class CatalogWaiters {
   static constexpr Nanos kTimeout = 2 * kSecond;
 
   // `resume` runs the handler of a request that has waited.
-  CatalogWaiters(CoreContext& context, peer::Rpc& rpc, RequestManager& request_manager, Handler resume)
-      : context_(context), rpc_(rpc), request_manager_(request_manager), resume_(resume) {}
+  CatalogWaiters(CoreContext& context, ServiceRouter& services, RequestManager& request_manager,
+                 Handler resume)
+      : context_(context), services_(services), request_manager_(request_manager), resume_(resume) {}
 
   // Returns true if the request must wait for the catalog or for earlier waiting requests.
   [[nodiscard]] bool holds_up(const Request& request) const;
@@ -55,12 +56,12 @@ class CatalogWaiters {
   void enqueue(ForwardedRequest& forwarded);
   void take_response(ForwardedRequest& forwarded);
   // Returns the connected nodes in turn, or 0 if there is none.
-  [[nodiscard]] NodeId linked_node(const replica::RaftGroup& group, std::uint32_t turn) const;
+  [[nodiscard]] NodeId linked_node(std::uint32_t turn) const;
   // Sends the response to the node that forwarded the request.
   void pass_back(const Request& request);
 
   CoreContext& context_;
-  peer::Rpc& rpc_;
+  ServiceRouter& services_;
   RequestManager& request_manager_;
   const Handler resume_;
   std::deque<Request*> waiting_;

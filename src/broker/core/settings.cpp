@@ -49,13 +49,11 @@ void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catal
   told = std::move(now);
 }
 
-coord::ConsumerTimes consumer_times(const BrokerOptions& options, const catalog::Catalog& catalog,
-                                    std::string_view group) {
-  const catalog::ConsumerTimes times = catalog::consumer_times(
-      to_catalog(options.groups_options.consumer_times),
+ConsumerTimes consumer_times(const BrokerOptions& options, const catalog::Catalog& catalog,
+                             std::string_view group) {
+  return catalog::consumer_times(
+      options.groups_options.consumer_times,
       catalog.settings_of({.type = catalog::kResourceGroup, .name = std::string(group)}));
-  return {.session_timeout_ms = times.session_timeout_ms,
-          .heartbeat_interval_ms = times.heartbeat_interval_ms};
 }
 
 }  // namespace esc::broker

@@ -19,12 +19,8 @@ void apply_to(const catalog::TopicSettings& settings, replica::Partition& partit
 void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catalog::Catalog& catalog,
                   catalog::Settings& told);
 
-[[nodiscard]] inline catalog::ConsumerTimes to_catalog(const coord::ConsumerTimes& times) {
-  return {.session_timeout_ms = times.session_timeout_ms,
-          .heartbeat_interval_ms = times.heartbeat_interval_ms};
-}
 // Returns the effective timeouts of a consumer group.
-[[nodiscard]] coord::ConsumerTimes consumer_times(const BrokerOptions& options,
-                                                  const catalog::Catalog& catalog, std::string_view group);
+[[nodiscard]] ConsumerTimes consumer_times(const BrokerOptions& options, const catalog::Catalog& catalog,
+                                           std::string_view group);
 
 }  // namespace esc::broker
