@@ -8,17 +8,13 @@
 // response carries its new assignment.
 #include <algorithm>
 
-#include "consumer_group.h"
-#include "consumer_protocol.h"
-#include "joining.h"
+#include "consumer_groups.h"
 
 namespace esc::coord {
 
 using wire::ErrorCode;
 
 namespace {
-
-constexpr std::string_view kConsumerType = "consumer";
 
 // Classic members need a protocol in common, or the group could not become a classic group again.
 bool shares_protocol(const ConsumerGroup& group, const wire::JoinGroupRequest& request) {
@@ -62,98 +58,109 @@ bool needs_own_assignor(const Member& member, std::string_view assignor, const T
 
 // --- Requests ---
 
-void Coordinator::join_consumers(ConsumerGroup& group, const Joining& joining) {
+bool ConsumerGroups::join(ConsumerGroup& group, const Joining& joining) {
+  if (group.members.empty()) {
+    downgrade(group);
+    return false;
+  }
   const wire::JoinGroupRequest& request = joining.request;
-  const auto reject = [&](ErrorCode code) { respond_to_member(joining.token, code, request.member_id); };
-  if (const ErrorCode code = check_alone(request); code != ErrorCode::none) return reject(code);
+  const auto reject = [&](ErrorCode code, std::string_view id) {
+    ledger_.respond(joining.token, code, id);
+    return true;
+  };
+  std::string id(request.member_id);
+  if (const ErrorCode code = check_join_fields(options_, request); code != ErrorCode::none)
+    return reject(code, id);
   if (request_bytes(request) > options_.command_bytes_max / 4)
-    return reject(ErrorCode::group_max_size_reached);
+    return reject(ErrorCode::group_max_size_reached, id);
   const bool fits = request.protocol_type == kConsumerType && shares_protocol(group, request);
-  const auto subscription = fits ? read_subscription(request.protocols[0].metadata, *topics_) : std::nullopt;
-  if (!subscription) return reject(ErrorCode::inconsistent_group_protocol);
-  if (!group.may_assign(*topics_)) return reject(ErrorCode::coordinator_load_in_progress);
+  const auto subscription = fits ? read_subscription(request.protocols[0].metadata, topics_) : std::nullopt;
+  if (!subscription) return reject(ErrorCode::inconsistent_group_protocol, id);
+  if (!group.may_assign(topics_)) return reject(ErrorCode::coordinator_load_in_progress, id);
   const auto& instance = request.group_instance_id;
   const auto owner = instance ? group.instances.find(*instance) : group.instances.end();
-  std::string id(request.member_id);
   if (id.empty()) {
-    id = std::string(instance ? *instance : joining.context.client_id) + "-" +
-         std::string(joining.context.unique);
-    if (!instance && joining.context.version >= 4)
-      return respond_to_member(joining.token, ErrorCode::member_id_required, id);
+    id = joining.new_member_id();
+    if (!instance && joining.context.version >= 4) return reject(ErrorCode::member_id_required, id);
   } else if (owner != group.instances.end() && owner->second != id) {
-    return reject(ErrorCode::fenced_instance_id);
+    return reject(ErrorCode::fenced_instance_id, id);
   }
   if (owner != group.instances.end() && !group.members.find(owner->second)->second.classic()) {
     // The replaced member may be the last KIP-848 member, so the group type may change.
-    remove_consumers(group, {std::string(owner->second)}, joining.now);
-    return join(joining.token, request, joining.context, joining.now);
+    remove_members(group, {std::string(owner->second)});
+    return false;
   }
+  add_classic(group, joining, id, *subscription);
+  return true;
+}
+
+void ConsumerGroups::add_classic(ConsumerGroup& group, const Joining& joining, const std::string& id,
+                                 const Subscription& subscription) {
+  const wire::JoinGroupRequest& request = joining.request;
   std::vector<std::string> gone;
   const std::size_t before = group.members.size();
-  const auto admitted = admit(group, id, instance, true, gone);
-  if (!admitted) return reject(admitted.error().code);
+  const auto admitted = admit(group, id, request.group_instance_id, true, gone);
+  if (!admitted) return ledger_.respond(joining.token, admitted.error().code, request.member_id);
   LiveConsumer& member = **admitted;
   member.client_id = joining.context.client_id;
   member.client_host = joining.context.client_host;
   member.session_timeout_ms = request.session_timeout_ms;
   member.rebalance_timeout_ms = joining.rebalance_timeout_ms();
   member.protocols = to_protocols(request);
-  member.rack = subscription->rack;
-  if (group.subscribe(member, subscription->topics, "", nullptr, *topics_) || group.members.size() > before)
+  member.rack = subscription.rack;
+  if (group.subscribe(member, subscription.topics, "", nullptr, topics_) || group.members.size() > before)
     ++group.epoch;
-  follow_topics(group, joining.now);
-  (void)group.reconcile(member, &subscription->owned);
-  store_consumers(group, {&member}, gone);
-  begin_session(group, member, joining.now);
+  follow_topics(group);
+  (void)group.reconcile(member, &subscription.owned);
+  store(group, {&member}, gone);
+  begin_session(group, member);
   member.act_until = kNever;
-  expect_action(group, member, joining.now);  // the member must send SyncGroup
+  expect_action(group, member);  // the member must send SyncGroup
   Response result;
   result.token = joining.token;
   result.generation = member.epoch;
   result.protocol_type = kConsumerType;
   result.protocol_name = member.protocols.front().name;
   result.member_id = member.id;
-  reply(std::move(result));
+  ledger_.respond_after_commit(std::move(result));
 }
 
-void Coordinator::sync_consumers(Token token, ConsumerGroup& group, const wire::SyncGroupRequest& request,
-                                 Nanos now) {
+void ConsumerGroups::sync(Token token, ConsumerGroup& group, const wire::SyncGroupRequest& request) {
   const ErrorCode code =
       check_classic(group, request.member_id, request.group_instance_id, request.generation_id);
-  if (code != ErrorCode::none) return respond(token, code);
+  if (code != ErrorCode::none) return ledger_.respond(token, code);
   LiveConsumer& member = group.members.find(request.member_id)->second;
   const Protocol& protocol = member.protocols.front();
   if (request.protocol_type.value_or(kConsumerType) != kConsumerType ||
       request.protocol_name.value_or(protocol.name) != protocol.name)
-    return respond(token, ErrorCode::inconsistent_group_protocol);
-  begin_session(group, member, now);
+    return ledger_.respond(token, ErrorCode::inconsistent_group_protocol);
+  begin_session(group, member);
   if (member.epoch < group.assigned_epoch && member.revoking.empty())
-    return respond(token, ErrorCode::rebalance_in_progress);
+    return ledger_.respond(token, ErrorCode::rebalance_in_progress);
   member.act_until = kNever;
   Response result;
   result.token = token;
   result.protocol_type = kConsumerType;
   result.protocol_name = protocol.name;
-  result.assignment = assignment_of(member, *topics_);
-  reply(std::move(result));
+  result.assignment = assignment_of(member, topics_);
+  ledger_.respond_after_commit(std::move(result));
 }
 
-ErrorCode Coordinator::heartbeat_consumers(ConsumerGroup& group, const wire::HeartbeatRequest& request,
-                                           Nanos now) {
+ErrorCode ConsumerGroups::heartbeat(ConsumerGroup& group, const wire::HeartbeatRequest& request) {
   const ErrorCode code =
       check_classic(group, request.member_id, request.group_instance_id, request.generation_id);
   if (code != ErrorCode::none) return code;
-  follow_topics(group, now);
+  follow_topics(group);
   LiveConsumer& member = group.members.find(request.member_id)->second;
-  begin_session(group, member, now);
+  begin_session(group, member);
   if (member.epoch == group.assigned_epoch && member.revoking.empty() && !group.can_gain(member))
     return ErrorCode::none;
-  expect_action(group, member, now);  // the member must rejoin
+  expect_action(group, member);  // the member must rejoin
   return ErrorCode::rebalance_in_progress;
 }
 
-ErrorCode Coordinator::leave_consumers(ConsumerGroup& group, const wire::LeaveGroupRequest& request,
-                                       std::int16_t version, std::vector<ErrorCode>& codes, Nanos now) {
+ErrorCode ConsumerGroups::leave(ConsumerGroup& group, const wire::LeaveGroupRequest& request,
+                                std::int16_t version, std::vector<ErrorCode>& codes) {
   std::vector<std::string> gone;
   const auto leave_one = [&](std::string_view id, const std::optional<std::string_view>& instance) {
     const auto owner = instance ? group.instances.find(*instance) : group.instances.end();
@@ -169,82 +176,53 @@ ErrorCode Coordinator::leave_consumers(ConsumerGroup& group, const wire::LeaveGr
   if (version < 3) all = leave_one(request.member_id, std::nullopt);
   for (const auto& member : request.members)
     codes.push_back(leave_one(member.member_id, member.group_instance_id));
-  if (!gone.empty()) remove_consumers(group, gone, now);
+  if (!gone.empty()) remove_members(group, gone);
   return all;
 }
 
 // --- Conversion between group types ---
 
-std::expected<ConsumerGroup*, Rejection> Coordinator::upgrade(Live& classic, Nanos now) {
+std::expected<ConsumerGroup*, Rejection> ConsumerGroups::upgrade(ClassicGroup& classic) {
   StoredGroup stored;
   stored.generation = classic.generation;
   for (const auto& [id, member] : classic.members) {
     const auto chosen = std::ranges::find(member.protocols, classic.protocol_name, &Protocol::name);
     const Protocol& protocol = chosen == member.protocols.end() ? member.protocols.front() : *chosen;
-    auto subscription = classic.protocol_type == kConsumerType
-                            ? read_subscription(protocol.metadata, *topics_)
-                            : std::nullopt;
+    auto subscription =
+        classic.protocol_type == kConsumerType ? read_subscription(protocol.metadata, topics_) : std::nullopt;
     if (!subscription) {
-      settle(classic);
+      classic_.settle(classic);
       return std::unexpected(
           Rejection{ErrorCode::inconsistent_group_protocol,
                     "the group has classic members that do not use the standard consumer protocol"});
     }
-    if (needs_own_assignor(member, protocol.name, *topics_)) {
-      settle(classic);
+    if (needs_own_assignor(member, protocol.name, topics_)) {
+      classic_.settle(classic);
       return std::unexpected(Rejection{
           ErrorCode::group_id_not_found,
           "the group has classic members with a custom assignor; stop them, or use another group id"});
     }
     ConsumerMember& taken = stored.consumers[id];
     static_cast<Member&>(taken) = member;
-    taken.assigned = read_assignment(member.assignment, *topics_);
+    taken.assigned = read_assignment(member.assignment, topics_);
     taken.assignment.clear();
     taken.topics = std::move(subscription->topics);
     taken.rack = std::move(subscription->rack);
     taken.epoch = taken.previous_epoch = classic.generation;
   }
-  auto group = std::make_unique<ConsumerGroup>(classic.id, stored, *topics_);
-  group->in_flight = classic.in_flight;
-  for (auto& [id, member] : classic.members) {
-    respond_to_member(member.join, ErrorCode::rebalance_in_progress, id);
-    respond(member.sync, ErrorCode::rebalance_in_progress);
-  }
-  disarm(classic);
-  live_.erase(live_.find(classic.id));
-  ConsumerGroup& kept = keep(std::move(group), now);
+  classic_.fail_requests(classic, ErrorCode::rebalance_in_progress);
+  ConsumerGroup& kept = restore(classic.id, stored);
   std::vector<const ConsumerMember*> members;
   for (const auto& [id, member] : kept.members) members.push_back(&member);
-  store_consumers(kept, members, {});
+  store(kept, members, {});
   return &kept;
 }
 
-// Converts the group to a classic one. This also applies to an empty group, whose next member decides its
-// type.
-void Coordinator::downgrade(ConsumerGroup& group, Nanos now) {
-  Live classic;
-  classic.id = group.id;
-  classic.in_flight = group.in_flight;
-  classic.generation = group.epoch;
-  classic.protocol_type = kConsumerType;
-  for (const auto& [id, member] : group.members) {
-    LiveMember& taken = classic.members[id];
-    static_cast<Member&>(taken) = member;
-    taken.assignment = assignment_of(member, *topics_);
-    if (member.instance) classic.instances[*member.instance] = id;
-  }
-  disarm(group);
-  consumers_.erase(consumers_.find(classic.id));
-  Live& kept = live_[classic.id] = std::move(classic);
-  if (!kept.members.empty()) {
-    kept.phase = Phase::stable;
-    kept.leader = kept.members.begin()->first;
-    kept.protocol_name = choose_protocol(kept);
-    for (auto& [id, member] : kept.members) begin_session(kept, member, now);
-    store_generation(kept, {});
-    prepare(kept, now);
-  }
-  settle(kept);
+void ConsumerGroups::downgrade(ConsumerGroup& group) {
+  std::vector<Member> members;
+  for (const auto& [id, member] : group.members)
+    members.emplace_back(member).assignment = assignment_of(member, topics_);
+  classic_.adopt(group.id, group.epoch, members);
 }
 
 }  // namespace esc::coord

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "consumer_protocol.h"
 #include "in_order.h"
 
 namespace esc::coord {
@@ -26,8 +27,7 @@ std::size_t ConsumerGroup::Hash::operator()(const TopicPartition& partition) con
 // --- Members ---
 
 ConsumerGroup::ConsumerGroup(std::string_view name, const StoredGroup& stored, const Topics& topics)
-    : epoch(stored.generation), known_at(stored.known_at), taken_over_(true) {
-  id = name;
+    : ActiveGroup(kType, name), epoch(stored.generation), known_at(stored.known_at), taken_over_(true) {
   for (const auto& [member_id, member] : stored.consumers) add(member);
   for (auto& [member_id, member] : members)
     (void)subscribe(member, member.topics, member.pattern, nullptr, topics);
@@ -236,13 +236,12 @@ Phase ConsumerGroup::phase() const {
   return all ? Phase::stable : Phase::reconciling;
 }
 
+GroupSummary ConsumerGroup::summary() const {
+  return {id, std::string(kConsumerType), phase(), true};
+}
+
 ConsumerGroupView ConsumerGroup::view() const {
-  ConsumerGroupView view;
-  view.id = id;
-  view.protocol_type = "consumer";
-  view.phase = phase();
-  view.assigned_here = true;
-  view.generation = epoch;
+  ConsumerGroupView view{summary(), epoch};
   view.assigned_epoch = assigned_epoch;
   view.assignor = assignor();
   for (const auto& [name, member] : members) view.consumers.push_back({member, member.target});

@@ -23,8 +23,8 @@
 #include <vector>
 
 #include "assignor.h"
-#include "esc/coord/coordinator.h"
 #include "esc/coord/topic_pattern.h"
+#include "ledger.h"
 
 namespace esc::coord {
 
@@ -50,16 +50,19 @@ struct LiveConsumer : ConsumerMember {
   std::map<Interest, SharedSubscription>::iterator reads;
   Partitions target;
   Partitions gained;  // partitions received in the member's current epoch
-  Nanos session_until = Coordinator::kNever;
+  Nanos session_until = kNever;
   // The deadline to revoke partitions or, for a classic member, to send JoinGroup or SyncGroup.
-  Nanos act_until = Coordinator::kNever;
+  Nanos act_until = kNever;
 
   [[nodiscard]] bool away() const { return epoch == kEpochAway; }
 };
 
-class ConsumerGroup : public TimedGroup {
+class ConsumerGroup final : public ActiveGroup {
  public:
-  ConsumerGroup(std::string_view name, std::int32_t first_epoch) : epoch(first_epoch) { id = name; }
+  static constexpr Type kType = Type::consumer;
+
+  ConsumerGroup(std::string_view name, std::int32_t first_epoch)
+      : ActiveGroup(kType, name), epoch(first_epoch) {}
   // Builds the group from the replicated state or from a converted classic group.
   ConsumerGroup(std::string_view name, const StoredGroup& stored, const Topics& topics);
 
@@ -93,7 +96,9 @@ class ConsumerGroup : public TimedGroup {
   // Returns true if reconcile() could now give the member another partition.
   [[nodiscard]] bool can_gain(const LiveConsumer& member) const;
   [[nodiscard]] Phase phase() const;
-  [[nodiscard]] ConsumerGroupView view() const;
+  [[nodiscard]] GroupSummary summary() const override;
+  [[nodiscard]] ConsumerGroupView view() const override;
+  [[nodiscard]] std::size_t member_count() const override { return members.size(); }
   [[nodiscard]] std::string_view assignor() const;
   [[nodiscard]] bool reads(std::string_view topic) const;
   [[nodiscard]] bool all_classic() const;

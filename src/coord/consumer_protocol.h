@@ -13,6 +13,8 @@
 
 namespace esc::coord {
 
+inline constexpr std::string_view kConsumerType = "consumer";  // the protocol type of ordinary consumers
+
 struct Subscription {
   std::int16_t version = 0;
   std::vector<std::string> topics;

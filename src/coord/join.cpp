@@ -1,9 +1,7 @@
 // Handles JoinGroup and the join phase of a classic rebalance.
 #include <algorithm>
 
-#include "consumer_group.h"
-#include "esc/base/assert.h"
-#include "joining.h"
+#include "classic_groups.h"
 
 namespace esc::coord {
 
@@ -21,25 +19,17 @@ std::uint64_t join_bytes(const Member& member) {
 
 }  // namespace
 
-ErrorCode Coordinator::check_alone(const wire::JoinGroupRequest& request) const {
-  if (request.session_timeout_ms < options_.session_timeout_ms_min ||
-      request.session_timeout_ms > options_.session_timeout_ms_max)
-    return ErrorCode::invalid_session_timeout;
-  if (request.group_instance_id && request.group_instance_id->empty()) return ErrorCode::invalid_request;
-  return ErrorCode::none;
-}
-
-ErrorCode Coordinator::check_join(const wire::JoinGroupRequest& request, const JoinContext& context,
-                                  const Live* group) const {
-  if (const ErrorCode code = check_alone(request); code != ErrorCode::none) return code;
+ErrorCode ClassicGroups::check_join(const Joining& joining, const ClassicGroup* group) {
+  const wire::JoinGroupRequest& request = joining.request;
+  if (const ErrorCode code = check_join_fields(options_, request); code != ErrorCode::none) return code;
   if (group == nullptr && !request.member_id.empty()) return ErrorCode::unknown_member_id;
   if (group != nullptr && !accepts(*group, request.member_id)) {
-    rejections_.members.add(group->id);
+    ledger_.rejections().members.add(group->id);
     return ErrorCode::group_max_size_reached;
   }
   if (!supports(group, request)) return ErrorCode::inconsistent_group_protocol;
   // The metadata of all members must fit in half a command, leaving the rest for the assignments.
-  std::uint64_t bytes = request_bytes(request) + context.client_id.size();
+  std::uint64_t bytes = request_bytes(request) + joining.context.client_id.size();
   if (group != nullptr) {
     for (const auto& [id, member] : group->members) {
       if (id != request.member_id) bytes += join_bytes(member);
@@ -48,7 +38,7 @@ ErrorCode Coordinator::check_join(const wire::JoinGroupRequest& request, const J
   return bytes > options_.command_bytes_max / 2 ? ErrorCode::group_max_size_reached : ErrorCode::none;
 }
 
-bool Coordinator::accepts(const Live& group, std::string_view member) const {
+bool ClassicGroups::accepts(const ClassicGroup& group, std::string_view member) const {
   const std::size_t max = options_.group_members_max;
   if (group.members.size() + group.pending.size() >= 2 * max + 1) return group.members.contains(member);
   if (group.phase == Phase::empty) return true;
@@ -63,7 +53,7 @@ bool Coordinator::accepts(const Live& group, std::string_view member) const {
 
 // Returns true if the request has the group's protocol type, which the first member sets, and a protocol that
 // all members support.
-bool Coordinator::supports(const Live* group, const wire::JoinGroupRequest& request) {
+bool ClassicGroups::supports(const ClassicGroup* group, const wire::JoinGroupRequest& request) {
   if (request.protocol_type.empty() || request.protocols.empty() || request.protocols.size() > kProtocolsMax)
     return false;
   if (group == nullptr || group->phase == Phase::empty) return true;
@@ -77,58 +67,50 @@ bool Coordinator::supports(const Live* group, const wire::JoinGroupRequest& requ
   });
 }
 
-void Coordinator::join(Token token, const wire::JoinGroupRequest& request, const JoinContext& context,
-                       Nanos now) {
-  if (!leading_) return respond_to_member(token, ErrorCode::not_coordinator, request.member_id);
-  if (request.group_id.empty() || request.group_id.size() > kGroupIdBytesMax)
-    return respond_to_member(token, ErrorCode::invalid_group_id, request.member_id);
-  if (ConsumerGroup* consumers = find_consumers(request.group_id)) {
-    if (!consumers->members.empty()) return join_consumers(*consumers, {token, request, context, now});
-    downgrade(*consumers, now);
-  }
-  Live* group = find(request.group_id, now);
-  if (const ErrorCode code = check_join(request, context, group); code != ErrorCode::none) {
-    respond_to_member(token, code, request.member_id);
+void ClassicGroups::join(const Joining& joining) {
+  const wire::JoinGroupRequest& request = joining.request;
+  ClassicGroup* group = find(request.group_id);
+  if (const ErrorCode code = check_join(joining, group); code != ErrorCode::none) {
+    ledger_.respond(joining.token, code, request.member_id);
     if (group != nullptr) settle(*group);
     return;
   }
-  if (group == nullptr) group = find_or_create(request.group_id, now);
-  if (group == nullptr) return respond_to_member(token, ErrorCode::group_max_size_reached, request.member_id);
-  const Joining joining{token, request, context, now};
+  if (group == nullptr && ledger_.rejects_new_group(request.group_id))
+    return ledger_.respond(joining.token, ErrorCode::group_max_size_reached, request.member_id);
+  if (group == nullptr) group = &activate(request.group_id);
   if (request.member_id.empty()) {
     join_new(*group, joining);
   } else {
     join_known(*group, joining);
   }
-  if (group->phase == Phase::preparing) try_complete_join(*group, now);
+  if (group->phase == Phase::preparing) try_complete_join(*group);
   settle(*group);
 }
 
-void Coordinator::join_new(Live& group, const Joining& joining) {
+void ClassicGroups::join_new(ClassicGroup& group, const Joining& joining) {
   const auto& instance = joining.request.group_instance_id;
-  std::string id = std::string(instance ? *instance : joining.context.client_id) + "-" +
-                   std::string(joining.context.unique);
+  std::string id = joining.new_member_id();
   if (instance) {
     if (group.instances.contains(*instance)) return replace_static(group, joining, std::move(id));
     return add_member(group, joining, std::move(id));
   }
   if (joining.context.version < 4) return add_member(group, joining, std::move(id));
   // KIP-394: a client that fails before it reads its id leaves only a pending id behind.
-  const Nanos deadline = joining.now + Nanos{joining.request.session_timeout_ms} * kMillisecond;
+  const Nanos deadline = ledger_.deadline_in(joining.request.session_timeout_ms);
   group.pending[id] = deadline;
-  arm(group, deadline);
-  respond_to_member(joining.token, ErrorCode::member_id_required, id);
+  ledger_.arm(group, deadline);
+  ledger_.respond(joining.token, ErrorCode::member_id_required, id);
 }
 
-void Coordinator::join_known(Live& group, const Joining& joining) {
+void ClassicGroups::join_known(ClassicGroup& group, const Joining& joining) {
   const wire::JoinGroupRequest& request = joining.request;
   if (const auto pending = group.pending.find(request.member_id); pending != group.pending.end()) {
     group.pending.erase(pending);
     return add_member(group, joining, std::string(request.member_id));
   }
-  const ErrorCode code = check_member(group, request.member_id, request.group_instance_id);
-  if (code != ErrorCode::none) return respond_to_member(joining.token, code, request.member_id);
-  LiveMember& member = group.members.find(request.member_id)->second;
+  const ErrorCode code = group.check_member(request.member_id, request.group_instance_id);
+  if (code != ErrorCode::none) return ledger_.respond(joining.token, code, request.member_id);
+  ClassicMember& member = group.members.find(request.member_id)->second;
   const bool same = member.protocols == to_protocols(request);
   switch (group.phase) {
     case Phase::preparing: return update_member(group, member, joining);
@@ -136,26 +118,25 @@ void Coordinator::join_known(Live& group, const Joining& joining) {
       // The member may have missed its JoinGroup response.
       if (same) break;
       update_member(group, member, joining);
-      return prepare(group, joining.now);
+      return prepare(group);
     case Phase::stable:
       if (same && group.leader != member.id) break;
       update_member(group, member, joining);
-      return prepare(group, joining.now);
+      return prepare(group);
     case Phase::empty:
     case Phase::assigning:
     case Phase::reconciling:
-    case Phase::dead:
-      return respond_to_member(joining.token, ErrorCode::unknown_member_id, request.member_id);
+    case Phase::dead: return ledger_.respond(joining.token, ErrorCode::unknown_member_id, request.member_id);
   }
-  respond_to_join(group, member, joining.token, group.phase == Phase::completing);
-  begin_session(group, member, joining.now);
+  ledger_.respond(group.join_response(joining.token, member.id, group.phase == Phase::completing));
+  begin_session(group, member);
 }
 
-void Coordinator::add_member(Live& group, const Joining& joining, std::string id) {
+void ClassicGroups::add_member(ClassicGroup& group, const Joining& joining, std::string id) {
   const wire::JoinGroupRequest& request = joining.request;
   if (group.members.empty()) group.protocol_type = request.protocol_type;
   if (group.leader.empty()) group.leader = id;
-  LiveMember& member = group.members[id];
+  ClassicMember& member = group.members[id];
   member.id = id;
   member.client_id = joining.context.client_id;
   member.client_host = joining.context.client_host;
@@ -165,44 +146,44 @@ void Coordinator::add_member(Live& group, const Joining& joining, std::string id
   }
   member.fresh = true;
   update_member(group, member, joining);
-  member.deadline = joining.now + options_.new_member_timeout;
-  arm(group, member.deadline);
+  member.deadline = ledger_.now() + options_.new_member_timeout;
+  ledger_.arm(group, member.deadline);
   if (group.phase == Phase::preparing) group.member_added = true;
-  if (group.phase != Phase::preparing) prepare(group, joining.now);
+  if (group.phase != Phase::preparing) prepare(group);
 }
 
-void Coordinator::update_member(Live& group, LiveMember& member, const Joining& joining) {
+void ClassicGroups::update_member(ClassicGroup& group, ClassicMember& member, const Joining& joining) {
   member.session_timeout_ms = joining.request.session_timeout_ms;
   member.rebalance_timeout_ms = joining.rebalance_timeout_ms();
   member.protocols = to_protocols(joining.request);
   // A new join supersedes the member's pending one, which the client has abandoned.
-  respond_to_member(member.join, ErrorCode::rebalance_in_progress, member.id);
+  ledger_.respond(member.join, ErrorCode::rebalance_in_progress, member.id);
   member.join = joining.token;
-  if (!member.fresh) begin_session(group, member, joining.now);
+  if (!member.fresh) begin_session(group, member);
 }
 
 // Handles a static member that rejoins without its member id (KIP-345). It keeps its assignment, and the
 // group rebalances only if the selected protocol changes.
-void Coordinator::replace_static(Live& group, const Joining& joining, std::string id) {
+void ClassicGroups::replace_static(ClassicGroup& group, const Joining& joining, std::string id) {
   const std::string instance(*joining.request.group_instance_id);
   const std::string old_id = group.instances[instance];
   const std::string old_leader = group.leader;
   auto node = group.members.extract(old_id);
-  respond_to_member(node.mapped().join, ErrorCode::fenced_instance_id, old_id);
-  respond(node.mapped().sync, ErrorCode::fenced_instance_id);
+  ledger_.respond(node.mapped().join, ErrorCode::fenced_instance_id, old_id);
+  ledger_.respond(node.mapped().sync, ErrorCode::fenced_instance_id);
   node.key() = id;
   node.mapped().id = id;
   node.mapped().join = node.mapped().sync = 0;
-  LiveMember& member = group.members.insert(std::move(node)).position->second;
+  ClassicMember& member = group.members.insert(std::move(node)).position->second;
   group.instances[instance] = id;
   if (group.leader == old_id) group.leader = id;
   member.client_id = joining.context.client_id;
   member.client_host = joining.context.client_host;
   update_member(group, member, joining);
-  begin_session(group, member, joining.now);
+  begin_session(group, member);
   if (group.phase == Phase::preparing) return;
   if (group.phase == Phase::completing || choose_protocol(group) != group.protocol_name)
-    return prepare(group, joining.now);
+    return prepare(group);
   member.join = 0;
   Completion completion{.kind = Completion::Kind::static_join,
                         .token = joining.token,
@@ -215,7 +196,7 @@ void Coordinator::replace_static(Live& group, const Joining& joining, std::strin
 
 // --- Rebalance ---
 
-void Coordinator::prepare(Live& group, Nanos now) {
+void ClassicGroups::prepare(ClassicGroup& group) {
   const bool from_empty = group.phase == Phase::empty;
   if (group.phase == Phase::completing) {
     for (auto& [id, member] : group.members) {
@@ -232,23 +213,23 @@ void Coordinator::prepare(Live& group, Nanos now) {
   for (const auto& [id, member] : group.members)
     timeout_ms = std::max(timeout_ms, member.rebalance_timeout_ms);
   const Nanos timeout = Nanos{timeout_ms} * kMillisecond;
-  group.join_deadline = now + timeout;
+  group.join_deadline = ledger_.now() + timeout;
   if (from_empty && options_.initial_rebalance_delay > 0) {
     // KIP-134: wait for further members, because they usually start together.
-    group.initial_until = now + std::max(timeout, options_.initial_rebalance_delay);
-    group.join_deadline = now + options_.initial_rebalance_delay;
+    group.initial_until = ledger_.now() + std::max(timeout, options_.initial_rebalance_delay);
+    group.join_deadline = ledger_.now() + options_.initial_rebalance_delay;
   }
 }
 
-void Coordinator::try_complete_join(Live& group, Nanos now) {
+void ClassicGroups::try_complete_join(ClassicGroup& group) {
   if (group.initial_until != 0 || !group.pending.empty()) return;
   const bool all = std::ranges::all_of(group.members, [](const auto& each) { return each.second.join != 0; });
-  if (all) complete_join(group, now);
+  if (all) complete_join(group);
 }
 
 // Ends the join phase when all members have joined or on timeout. Removes dynamic members that did not
 // rejoin.
-void Coordinator::complete_join(Live& group, Nanos now) {
+void ClassicGroups::complete_join(ClassicGroup& group) {
   std::vector<std::string> gone;
   for (const auto& [id, member] : group.members) {
     if (member.join == 0 && !member.instance) gone.push_back(id);
@@ -262,40 +243,41 @@ void Coordinator::complete_join(Live& group, Nanos now) {
         std::ranges::find_if(group.members, [](const auto& each) { return each.second.join != 0; });
     if (joined == group.members.end()) {
       // only absent static members remain; wait for their sessions to expire
-      group.join_deadline = now + Nanos{group.members.begin()->second.rebalance_timeout_ms} * kMillisecond;
+      group.join_deadline = ledger_.deadline_in(group.members.begin()->second.rebalance_timeout_ms);
       return;
     }
     group.leader = joined->first;
   }
   ++group.generation;
-  ++stats_.rebalances;
+  ++ledger_.stats().rebalances;
   group.protocol_name = choose_protocol(group);
   group.phase = Phase::completing;
   group.join_deadline = kNever;
   std::int32_t timeout_ms = 0;
   for (auto& [id, member] : group.members) {
-    respond_to_join(group, member, std::exchange(member.join, 0), true);
+    if (member.join != 0) ledger_.respond(group.join_response(std::exchange(member.join, 0), id, true));
     member.fresh = false;
     member.sync_pending = true;
     member.assignment.clear();
-    begin_session(group, member, now);
+    begin_session(group, member);
     timeout_ms = std::max(timeout_ms, member.rebalance_timeout_ms);
   }
-  group.sync_deadline = now + Nanos{timeout_ms} * kMillisecond;
+  group.sync_deadline = ledger_.deadline_in(timeout_ms);
 }
 
-void Coordinator::become_empty(Live& group) {
+void ClassicGroups::become_empty(ClassicGroup& group) {
   group.phase = Phase::empty;
   group.join_deadline = group.sync_deadline = kNever;
   group.leader.clear();
   group.protocol_name.clear();
-  if (state_.find(group.id) == nullptr && group.in_flight == 0) return;  // the group was never stored
+  if (ledger_.state().find(group.id) == nullptr && group.in_flight == 0)
+    return;  // the group was never stored
   ++group.generation;
   store_generation(group, {});
 }
 
 // Returns the protocol that most members prefer among those that all members support.
-std::string Coordinator::choose_protocol(const Live& group) {
+std::string ClassicGroups::choose_protocol(const ClassicGroup& group) {
   std::map<std::string, std::size_t> known;
   for (const auto& [id, member] : group.members) {
     for (const Protocol& protocol : member.protocols) ++known[protocol.name];
@@ -310,26 +292,6 @@ std::string Coordinator::choose_protocol(const Live& group) {
   }
   const auto best = std::ranges::max_element(votes, {}, [](const auto& vote) { return vote.second; });
   return best == votes.end() ? std::string() : best->first;
-}
-
-// If `whole` is true, the group leader also receives the member list, which it needs for the assignment.
-void Coordinator::respond_to_join(const Live& group, const LiveMember& member, Token token, bool whole) {
-  if (token == 0) return;
-  Response result;
-  result.token = token;
-  result.generation = group.generation;
-  result.protocol_type = group.protocol_type;
-  result.protocol_name = group.protocol_name;
-  result.leader = group.leader;
-  result.member_id = member.id;
-  if (whole && member.id == group.leader) {
-    for (const auto& [id, each] : group.members) {
-      const auto chosen = std::ranges::find(each.protocols, group.protocol_name, &Protocol::name);
-      result.members.push_back(
-          {id, each.instance, chosen == each.protocols.end() ? std::vector<std::byte>{} : chosen->metadata});
-    }
-  }
-  responses_.push_back(std::move(result));
 }
 
 }  // namespace esc::coord

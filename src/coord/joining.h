@@ -4,22 +4,37 @@
 #include <string>
 #include <vector>
 
-#include "esc/coord/coordinator.h"
+#include "esc/coord/options.h"
+#include "esc/coord/requests.h"
+#include "esc/wire/api/join_group.h"
 
 namespace esc::coord {
 
 inline constexpr std::size_t kGroupIdBytesMax = 1024;
 
-struct Coordinator::Joining {
+struct Joining {
   Token token = 0;
   const wire::JoinGroupRequest& request;
   const JoinContext& context;
-  Nanos now = 0;
 
   [[nodiscard]] std::int32_t rebalance_timeout_ms() const {
     return request.rebalance_timeout_ms < 0 ? request.session_timeout_ms : request.rebalance_timeout_ms;
   }
+  [[nodiscard]] std::string new_member_id() const {
+    return std::string(request.group_instance_id.value_or(context.client_id)) + "-" +
+           std::string(context.unique);
+  }
 };
+
+// Validates the request fields that do not depend on the state of the group.
+inline wire::ErrorCode check_join_fields(const Options& options, const wire::JoinGroupRequest& request) {
+  if (request.session_timeout_ms < options.session_timeout_ms_min ||
+      request.session_timeout_ms > options.session_timeout_ms_max)
+    return wire::ErrorCode::invalid_session_timeout;
+  if (request.group_instance_id && request.group_instance_id->empty())
+    return wire::ErrorCode::invalid_request;
+  return wire::ErrorCode::none;
+}
 
 inline std::vector<Protocol> to_protocols(const wire::JoinGroupRequest& request) {
   std::vector<Protocol> protocols;

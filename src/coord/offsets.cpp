@@ -1,7 +1,7 @@
-// Commits and deletes offsets, and deletes consumer groups.
-#include <set>
+#include "offsets.h"
 
-#include "consumer_group.h"
+#include <algorithm>
+#include <set>
 
 namespace esc::coord {
 
@@ -12,9 +12,11 @@ namespace {
 // The maximum number of offsets that one command expires.
 constexpr std::size_t kForgottenAtOnce = 1'000;
 
+using TopicNames = std::set<std::string, std::less<>>;
+
 // Adds the topics of a ConsumerProtocolSubscription, reading only the prefix that all versions share. Returns
 // false if the metadata has another format.
-bool add_subscription(ByteView metadata, std::set<std::string, std::less<>>& topics) {
+bool add_subscription(ByteView metadata, TopicNames& topics) {
   constexpr std::size_t kHeaderBytes = 2 + 4;
   if (metadata.size() < kHeaderBytes) return false;
   const auto count = load_be<std::int32_t>(metadata.data() + 2);
@@ -27,6 +29,18 @@ bool add_subscription(ByteView metadata, std::set<std::string, std::less<>>& top
     rest = rest.subspan(2 + bytes);
   }
   return true;
+}
+
+// Returns the topics to which a classic group subscribes. Returns nullopt if its members are not ordinary
+// consumers, in which case they may need any topic.
+std::optional<TopicNames> read_by(const ClassicGroup& group) {
+  TopicNames topics;
+  if (group.protocol_type != kConsumerType) return std::nullopt;
+  for (const auto& [name, member] : group.members) {
+    for (const Protocol& protocol : member.protocols)
+      if (!add_subscription(protocol.metadata, topics)) return std::nullopt;
+  }
+  return topics;
 }
 
 // Adds the topic's offsets that have not been committed since `until_ms`.
@@ -44,21 +58,18 @@ void add_old_offsets(const std::string& name, const TopicOffsets& topic, std::in
 // its transactional id. A producer with one must be able to finish its transaction during a rebalance.
 ErrorCode in_transaction(ErrorCode code, const CommitRequest& request) {
   const bool anonymous = request.generation < 0 && request.member.empty() && !request.instance;
-  if ((anonymous && !request.group.empty()) || code == ErrorCode::rebalance_in_progress)
-    return ErrorCode::none;
+  if (anonymous || code == ErrorCode::rebalance_in_progress) return ErrorCode::none;
   return code == ErrorCode::stale_member_epoch ? ErrorCode::illegal_generation : code;
 }
 
 }  // namespace
 
-ErrorCode Coordinator::check_commit(const Live* group, const CommitRequest& request) const {
-  if (request.group.empty()) return ErrorCode::invalid_group_id;
+ErrorCode Offsets::check_commit(const ClassicGroup* group, const CommitRequest& request) const {
   const bool anonymous = request.generation < 0 && request.member.empty() && !request.instance;
   if (group == nullptr) return request.generation < 0 ? ErrorCode::none : ErrorCode::illegal_generation;
   if (group->phase == Phase::empty && request.generation < 0) return ErrorCode::none;
   if (anonymous) return ErrorCode::unknown_member_id;  // only members may commit in an active group
-  if (const ErrorCode code = check_member(*group, request.member, request.instance);
-      code != ErrorCode::none) {
+  if (const ErrorCode code = group->check_member(request.member, request.instance); code != ErrorCode::none) {
     return options_.injected_bug == InjectedBug::generation_not_fenced ? ErrorCode::none : code;
   }
   if (request.generation != group->generation && options_.injected_bug != InjectedBug::generation_not_fenced)
@@ -67,7 +78,7 @@ ErrorCode Coordinator::check_commit(const Live* group, const CommitRequest& requ
 }
 
 // Validates an offset commit in a KIP-848 group.
-ErrorCode Coordinator::check_commit(ConsumerGroup& group, const CommitRequest& request, Nanos now) {
+ErrorCode Offsets::check_commit(ConsumerGroup& group, const CommitRequest& request) {
   if (request.generation < 0 && group.members.empty()) return ErrorCode::none;
   if (request.instance) {
     const auto known = group.instances.find(*request.instance);
@@ -78,7 +89,7 @@ ErrorCode Coordinator::check_commit(ConsumerGroup& group, const CommitRequest& r
   if (found == group.members.end()) return ErrorCode::unknown_member_id;
   LiveConsumer& member = found->second;
   if (request.generation == member.epoch) {
-    begin_session(group, member, now);
+    consumers_.begin_session(group, member);
     return ErrorCode::none;
   }
   if (member.classic()) return ErrorCode::illegal_generation;
@@ -92,79 +103,72 @@ ErrorCode Coordinator::check_commit(ConsumerGroup& group, const CommitRequest& r
   return kept ? ErrorCode::none : ErrorCode::stale_member_epoch;
 }
 
-ErrorCode Coordinator::check_reader(std::string_view id, std::optional<std::string_view> member,
-                                    std::int32_t epoch) const {
+ErrorCode Offsets::check_reader(std::string_view id, std::optional<std::string_view> member,
+                                std::int32_t epoch) const {
   if (member.value_or("").empty() && epoch < 0) return ErrorCode::none;
-  const ConsumerGroup* const group = find_consumers(id);
+  const ConsumerGroup* const group = consumers_.find(id);
   if (group == nullptr) return ErrorCode::none;  // classic members send no member id
   const auto found = group->members.find(member.value_or(""));
   if (found == group->members.end()) return ErrorCode::unknown_member_id;
   return found->second.epoch == epoch ? ErrorCode::none : ErrorCode::stale_member_epoch;
 }
 
-void Coordinator::commit(Token token, const CommitRequest& request, Nanos now) {
-  if (!leading_) return respond(token, ErrorCode::not_coordinator);
-  ConsumerGroup* const consumers = find_consumers(request.group);
-  Live* const group = consumers == nullptr ? find(request.group, now) : nullptr;
-  ErrorCode code =
-      consumers == nullptr ? check_commit(group, request) : check_commit(*consumers, request, now);
+void Offsets::commit(Token token, const CommitRequest& request) {
+  ConsumerGroup* const consumers = consumers_.find(request.group);
+  ClassicGroup* const group = consumers == nullptr ? classic_.find(request.group) : nullptr;
+  ErrorCode code = consumers == nullptr ? check_commit(group, request) : check_commit(*consumers, request);
   if (request.producer) code = in_transaction(code, request);
   std::vector<std::byte> command;
   if (code == ErrorCode::none) {
     encode_commit(request.group, request.offsets, command, request.producer);
-    const bool full = state_.bytes() + command.size() > options_.state_bytes_max;
-    if (full) rejections_.bytes.add(request.group);
+    const bool full = ledger_.state().bytes() + command.size() > options_.state_bytes_max;
+    if (full) ledger_.rejections().bytes.add(request.group);
     if (full || command.size() > options_.command_bytes_max ||
-        (timed(request.group) == nullptr && rejects_new_group(request.group)))
+        (ledger_.active(request.group) == nullptr && ledger_.rejects_new_group(request.group)))
       code = ErrorCode::invalid_commit_offset_size;
   }
   if (group != nullptr && code == ErrorCode::none) {
     if (const auto member = group->members.find(request.member); member != group->members.end())
-      begin_session(*group, member->second, now);
+      classic_.begin_session(*group, member->second);
   }
   if (code != ErrorCode::none || request.offsets.empty()) {
-    respond(token, code);
+    ledger_.respond(token, code);
   } else {
-    propose(std::move(command), {.kind = Completion::Kind::code,
-                                 .token = token,
-                                 .group = std::string(request.group),
-                                 .offsets = static_cast<std::uint32_t>(request.offsets.size())});
+    ledger_.propose(std::move(command), {.kind = Completion::Kind::code,
+                                         .token = token,
+                                         .group = std::string(request.group),
+                                         .offsets = static_cast<std::uint32_t>(request.offsets.size())});
   }
-  if (group != nullptr) settle(*group);
+  if (group != nullptr) classic_.settle(*group);
 }
 
-void Coordinator::remove_group(Token token, std::string_view id, Nanos now) {
-  if (!leading_) return respond(token, ErrorCode::not_coordinator);
-  if (id.empty()) return respond(token, ErrorCode::invalid_group_id);
-  if (ConsumerGroup* consumers = find_consumers(id)) {
-    if (!consumers->members.empty()) return respond(token, ErrorCode::non_empty_group);
-    downgrade(*consumers, now);
+void Offsets::remove_group(Token token, std::string_view id) {
+  if (ConsumerGroup* consumers = consumers_.find(id)) {
+    if (!consumers->members.empty()) return ledger_.respond(token, ErrorCode::non_empty_group);
+    consumers_.downgrade(*consumers);
   }
-  Live* const group = find(id, now);
-  if (group == nullptr) return respond(token, ErrorCode::group_id_not_found);
+  ClassicGroup* const group = classic_.find(id);
+  if (group == nullptr) return ledger_.respond(token, ErrorCode::group_id_not_found);
   if (group->phase != Phase::empty || !group->pending.empty()) {
-    respond(token, ErrorCode::non_empty_group);
+    ledger_.respond(token, ErrorCode::non_empty_group);
   } else {
     std::vector<std::byte> command;
     encode_remove(id, command);
-    propose(std::move(command), {.kind = Completion::Kind::code, .token = token, .group = std::string(id)});
+    ledger_.propose(std::move(command),
+                    {.kind = Completion::Kind::code, .token = token, .group = std::string(id)});
   }
-  settle(*group);
+  classic_.settle(*group);
 }
 
-void Coordinator::forget_offsets(Token token, std::string_view id, const std::vector<OffsetName>& offsets,
-                                 std::vector<ErrorCode>& codes) {
-  codes.assign(offsets.size(), ErrorCode::none);
-  if (!leading_) return respond(token, ErrorCode::not_coordinator);
-  if (id.empty()) return respond(token, ErrorCode::invalid_group_id);
-  const auto found = live_.find(id);
-  const Live* const group = found == live_.end() ? nullptr : &found->second;
-  const ConsumerGroup* const consumers = find_consumers(id);
-  if (group == nullptr && consumers == nullptr && state_.find(id) == nullptr)
-    return respond(token, ErrorCode::group_id_not_found);
+void Offsets::forget_offsets(Token token, std::string_view id, const std::vector<OffsetName>& offsets,
+                             std::vector<ErrorCode>& codes) {
+  const auto* const group = group_as<ClassicGroup>(ledger_.active(id));
+  const ConsumerGroup* const consumers = consumers_.find(id);
+  if (group == nullptr && consumers == nullptr && ledger_.state().find(id) == nullptr)
+    return ledger_.respond(token, ErrorCode::group_id_not_found);
   std::optional<TopicNames> subscribed = TopicNames();
   if (group != nullptr && group->phase != Phase::empty) subscribed = read_by(*group);
-  if (!subscribed) return respond(token, ErrorCode::non_empty_group);
+  if (!subscribed) return ledger_.respond(token, ErrorCode::non_empty_group);
   std::vector<OffsetName> kept;
   for (std::size_t i = 0; i < offsets.size(); ++i) {
     if (subscribed->contains(offsets[i].topic) ||
@@ -174,33 +178,24 @@ void Coordinator::forget_offsets(Token token, std::string_view id, const std::ve
       kept.push_back(offsets[i]);
     }
   }
-  if (kept.empty()) return respond(token, ErrorCode::none);
+  if (kept.empty()) return ledger_.respond(token, ErrorCode::none);
   std::vector<std::byte> command;
   encode_forget(id, kept, command);
-  propose(std::move(command), {.kind = Completion::Kind::code, .token = token, .group = std::string(id)});
+  ledger_.propose(std::move(command),
+                  {.kind = Completion::Kind::code, .token = token, .group = std::string(id)});
 }
 
-std::optional<Coordinator::TopicNames> Coordinator::read_by(const Live& group) {
-  TopicNames topics;
-  if (group.protocol_type != "consumer") return std::nullopt;
-  for (const auto& [name, member] : group.members) {
-    for (const Protocol& protocol : member.protocols)
-      if (!add_subscription(protocol.metadata, topics)) return std::nullopt;
-  }
-  return topics;
+bool Offsets::commits_are_under_way(std::string_view group) const {
+  return ledger_.proposals().any_of(
+      [group](const Completion& each) { return each.offsets > 0 && each.group == group; });
 }
 
-bool Coordinator::commits_are_under_way(std::string_view group) const {
-  return ledger_.any_of([group](const Completion& each) { return each.offsets > 0 && each.group == group; });
-}
-
-bool Coordinator::forget_left_topics(std::int64_t until_ms) {
+bool Offsets::forget_left_topics(std::int64_t until_ms) {
   bool all = true;
-  for (const auto& [id, stored] : state_.groups()) {
-    const auto found = live_.find(id);
-    const Live* const group =
-        found == live_.end() || found->second.phase != Phase::stable ? nullptr : &found->second;
-    const ConsumerGroup* const consumers = find_consumers(id);
+  for (const auto& [id, stored] : ledger_.state().groups()) {
+    const auto* group = group_as<ClassicGroup>(ledger_.active(id));
+    if (group != nullptr && group->phase != Phase::stable) group = nullptr;
+    const ConsumerGroup* const consumers = consumers_.find(id);
     if (stored.empty() || (group == nullptr && consumers == nullptr)) continue;
     std::vector<OffsetName> old;
     std::optional<TopicNames> subscribed;  // computed only if there are old offsets
@@ -222,18 +217,38 @@ bool Coordinator::forget_left_topics(std::int64_t until_ms) {
     old.resize(std::min(old.size(), kForgottenAtOnce));
     std::vector<std::byte> command;
     encode_forget(id, old, command);
-    propose(std::move(command), {.group = id});
+    ledger_.propose(std::move(command), {.group = id});
   }
   return all;
 }
 
-void Coordinator::forget_topic(std::string_view group, std::string_view topic) {
-  if (!leading_) return;
+// The leader's clock sets only the cutoff. Every replica selects the expired offsets by their log times.
+void Offsets::expire(WallMs wall_ms) {
+  if (ledger_.now() < next_expiry_) return;
+  delay_expiration();
+  const std::int64_t until_ms = wall_ms - options_.offsets_retention_ms;
+  if (!forget_left_topics(until_ms)) next_expiry_ = ledger_.now() + options_.expire_interval / 10;
+  const bool any = std::ranges::any_of(ledger_.state().groups(), [&](const auto& group) {
+    const StoredGroup& stored = group.second;
+    if (!stored.empty() || (!stored.protocol_type.empty() && stored.empty_since_ms > until_ms)) return false;
+    if (stored.topics.empty()) return true;
+    return std::ranges::any_of(stored.topics, [&](const auto& topic) {
+      return std::ranges::any_of(topic.second.partitions,
+                                 [&](const auto& offset) { return offset.second.committed_ms <= until_ms; });
+    });
+  });
+  if (!any) return;
+  std::vector<std::byte> command;
+  encode_expire(until_ms, command);
+  ledger_.propose(std::move(command), {});
+}
+
+void Offsets::forget_topic(std::string_view group, std::string_view topic) {
   // A pending commit may belong to a recreated topic, whose offsets must not be deleted.
   if (commits_are_under_way(group)) return;
   std::vector<std::byte> command;
   encode_forget(group, {{topic, kAllPartitions}}, command);
-  propose(std::move(command), {.group = std::string(group)});
+  ledger_.propose(std::move(command), {.group = std::string(group)});
 }
 
 }  // namespace esc::coord

@@ -70,7 +70,7 @@ TEST(ConsumerGroup, a_member_that_leaves_makes_room_at_once) {
   EXPECT_EQ(world.owned(a), "orders:0,1,2,3");
   EXPECT_EQ(world.leave_for(a, -1), ErrorCode::none);
   EXPECT_EQ(world.phase("g"), Phase::empty);
-  EXPECT_EQ(world.coordinator.next_deadline(), Coordinator::kNever);
+  EXPECT_EQ(world.coordinator.next_deadline(), kNever);
 }
 
 TEST(ConsumerGroup, a_member_that_is_silent_for_its_session_is_out) {

@@ -120,8 +120,8 @@ struct ConsumerWorld : WithTopics, World {
     if (consumer.epoch == 0 || consumer.news) request.topic_partitions = owned;
     if (change) change(request);
     const std::string unique = "m" + std::to_string(++uniques);
-    coordinator.consumer_heartbeat(++token, request,
-                                   {1, "client", "/host", unique, {consumer.principal, "host"}}, now);
+    at_now().consumer_heartbeat(++token, request,
+                                {1, "client", "/host", unique, {consumer.principal, "host"}});
     pump();
     return token;
   }

@@ -207,10 +207,10 @@ TEST(Sync, another_protocol_than_the_group_s_is_refused) {
   request.generation_id = 1;
   request.member_id = ids[0];
   request.protocol_name = "sticky";
-  world.coordinator.sync(900, request, world.now);
+  world.at_now().sync(900, request);
   request.protocol_name.reset();
   request.protocol_type = "connect";
-  world.coordinator.sync(901, request, world.now);
+  world.at_now().sync(901, request);
   world.pump();
   EXPECT_EQ(world.code(900), ErrorCode::inconsistent_group_protocol);
   EXPECT_EQ(world.code(901), ErrorCode::inconsistent_group_protocol);

@@ -59,7 +59,7 @@ TEST(Commit, of_a_fenced_static_member_is_refused) {
   request.member = old;
   request.instance = "one";
   request.offsets.push_back({.topic = "t", .topic_id = {}, .offset = 1, .metadata = ""});
-  world.coordinator.commit(900, request, world.now);
+  world.at_now().commit(900, request);
   world.pump();
   EXPECT_EQ(world.code(900), ErrorCode::fenced_instance_id);
 }
@@ -90,11 +90,11 @@ TEST(Commit, for_a_topic_created_anew_forgets_the_old_one_s_offsets) {
   request.group = "g";
   request.offsets = {{.topic = "t", .topic_id = {}, .partition = 0, .offset = 7, .metadata = ""},
                      {.topic = "t", .topic_id = {}, .partition = 1, .offset = 8, .metadata = ""}};
-  world.coordinator.commit(900, request, world.now);
+  world.at_now().commit(900, request);
   request.offsets.pop_back();
   request.offsets[0].topic_id.bytes[3] = std::byte{1};
   request.offsets[0].offset = 1;
-  world.coordinator.commit(901, request, world.now);
+  world.at_now().commit(901, request);
   world.pump();
   EXPECT_EQ(world.offset("g", 0), 1);
   EXPECT_EQ(world.offset("g", 1), -1);
@@ -171,7 +171,7 @@ TEST(Delete, only_an_empty_group_can_be_deleted) {
   const auto ids = world.stable_group("g", 1);
   (void)world.commit("g", 1, ids[0], {{0, 1}});
   const auto remove = [&](std::string_view group) {
-    world.coordinator.remove_group(++world.token, group, world.now);
+    world.at_now().remove_group(++world.token, group);
     world.pump();
     return world.code(world.token);
   };
@@ -229,7 +229,7 @@ TEST(Forget, a_new_topic_of_the_same_name_keeps_what_is_being_committed) {
   request.group = "g";
   request.offsets = {{.topic = "t", .topic_id = {}, .partition = 0, .offset = 1, .metadata = ""}};
   request.offsets[0].topic_id.bytes[3] = std::byte{1};
-  world.coordinator.commit(900, request, world.now);
+  world.at_now().commit(900, request);
   world.coordinator.forget_topic("g", "t");
   world.pump();
   world.coordinator.forget_topic("g", "t");

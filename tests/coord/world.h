@@ -32,7 +32,13 @@ struct JoinOptions {
 struct World {
   explicit World(const Options& options = {.initial_rebalance_delay = 0}, const Topics& topics = kNoTopics)
       : coordinator(options, topics), options_(options), topics_(topics) {
-    coordinator.became_leader(now);
+    at_now().became_leader();
+  }
+
+  // Returns the coordinator, with its time set to `now`.
+  Coordinator& at_now() {
+    coordinator.set_time(now);
+    return coordinator;
   }
 
   // --- the log ---
@@ -53,7 +59,7 @@ struct World {
   }
   void commit_one() {
     ++committed;
-    coordinator.committed(Index(committed), times[committed - 1], log[committed - 1], now);
+    at_now().committed(Index(committed), times[committed - 1], log[committed - 1]);
   }
   void collect() {
     for (Response& answer : coordinator.take_responses()) {
@@ -77,7 +83,7 @@ struct World {
     coordinator.save(saved);
     coordinator = Coordinator(options_, topics_);
     ASSERT_TRUE(coordinator.load(saved).has_value());
-    coordinator.became_leader(now);
+    at_now().became_leader();
   }
 
   // --- time ---
@@ -85,7 +91,7 @@ struct World {
     const Nanos end = now + duration;
     while (now < end) {
       now = std::min(end, std::max(coordinator.next_deadline(), now + 1));
-      coordinator.tick(now, wall_ms);
+      at_now().tick(wall_ms);
       pump();
     }
   }
@@ -104,7 +110,7 @@ struct World {
     request.protocols = protocols;
     const std::string unique = std::to_string(++uniques);
     const JoinContext context{wanted.version, wanted.client, "host", unique};
-    coordinator.join(++token, request, context, now);
+    at_now().join(++token, request, context);
     pump();
     return token;
   }
@@ -129,7 +135,7 @@ struct World {
     request.member_id = member;
     if (instance) request.group_instance_id = *instance;
     request.assignments = assigned;
-    coordinator.sync(++token, request, now);
+    at_now().sync(++token, request);
     pump();
     return token;
   }
@@ -140,7 +146,7 @@ struct World {
     request.generation_id = generation;
     request.member_id = member;
     if (instance) request.group_instance_id = *instance;
-    const ErrorCode result = coordinator.heartbeat(request, now);
+    const ErrorCode result = at_now().heartbeat(request);
     pump();
     return result;
   }
@@ -153,7 +159,7 @@ struct World {
     request.group_id = group;
     request.members = members;
     std::vector<ErrorCode> codes;
-    const ErrorCode all = coordinator.leave(request, 5, codes, now);
+    const ErrorCode all = at_now().leave(request, 5, codes);
     pump();
     return all != ErrorCode::none ? all : codes.at(0);
   }
@@ -166,7 +172,7 @@ struct World {
     for (const auto& [partition, offset] : offsets)
       request.offsets.push_back(
           {.topic = topic, .topic_id = {}, .partition = partition, .offset = offset, .metadata = ""});
-    coordinator.commit(++token, request, now);
+    at_now().commit(++token, request);
     pump();
     return token;
   }

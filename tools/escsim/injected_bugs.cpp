@@ -341,7 +341,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      }},
     {"groups_not_saved", "consumer groups are left out of checkpoints", 60,
      [](shard::ShardOptions&
-            options) { options.broker.injected_bug = broker::InjectedBug::groups_not_saved; }},
+            options) { options.broker.groups_options.injected_bug = coord::InjectedBug::groups_not_saved; }},
     {"nodes_changed_early", "a membership change is acknowledged when it is proposed", 60,
      [](shard::ShardOptions& options) {
        options.broker.controller_bug = controller::InjectedBug::nodes_changed_early;

@@ -16,7 +16,7 @@
 #include "esc/catalog/node_options.h"
 #include "esc/catalog/raft_group_sizing.h"
 #include "esc/controller/injected_bug.h"
-#include "esc/coord/coordinator.h"
+#include "esc/coord/options.h"
 #include "esc/obs/log.h"
 #include "esc/txn/options.h"
 
@@ -39,7 +39,6 @@ enum class InjectedBug : std::uint8_t {
   none,
   produce_without_commit,    // acknowledges records before they are committed
   added_group_uninformed,    // does not pass the catalog to a Raft group that opens at run time
-  groups_not_saved,          // omits consumer groups from checkpoints
   deleted_partitions_stay,   // keeps the partitions of a deleted topic
   fetch_parts_overlap,       // overlaps the records of two partitions in a Fetch buffer
   session_misses_change,     // does not notify a fetch session of changes to its first partition

@@ -193,9 +193,7 @@ struct DeleteCall final : CoordinatorCall {
   std::shared_ptr<DeleteState> state;
   std::size_t slot = 0;
 
-  void begin(coord::Coordinator& coordinator) override {
-    coordinator.remove_group(token(), name, owner->context().env().clock.now());
-  }
+  void begin(coord::Coordinator& coordinator) override { coordinator.remove_group(token(), name); }
   void finish(Broker& broker) override {
     auto& result = state->results[slot];
     result.error_code = answer.code;

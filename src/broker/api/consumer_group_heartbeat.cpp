@@ -72,7 +72,7 @@ struct ConsumerHeartbeatCall final : CoordinatorCall {
       return owner->finish(*this);
     }
     const coord::JoinContext context{version, names.client_id, names.client_host, names.unique, viewer};
-    coordinator.consumer_heartbeat(token(), *asked, context, owner->context().env().clock.now());
+    coordinator.consumer_heartbeat(token(), *asked, context);
   }
 
   void finish(Broker& broker) override {

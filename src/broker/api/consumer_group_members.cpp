@@ -46,7 +46,7 @@ struct JoinCall final : WaitingCall {
 
   void begin(coord::Coordinator& coordinator) override {
     const coord::JoinContext context{version, names.client_id, names.client_host, names.unique};
-    coordinator.join(token(), *asked, context, owner->context().env().clock.now());
+    coordinator.join(token(), *asked, context);
   }
 
   void finish(Broker& broker) override {
@@ -79,9 +79,7 @@ struct JoinCall final : WaitingCall {
 struct SyncCall final : WaitingCall {
   const wire::SyncGroupRequest* asked = nullptr;
 
-  void begin(coord::Coordinator& coordinator) override {
-    coordinator.sync(token(), *asked, owner->context().env().clock.now());
-  }
+  void begin(coord::Coordinator& coordinator) override { coordinator.sync(token(), *asked); }
   void finish(Broker& broker) override {
     if (!reauthorize(broker, asked->group_id)) return;
     wire::SyncGroupResponse response;
@@ -102,7 +100,7 @@ struct HeartbeatCall final : CoordinatorCall {
   const wire::HeartbeatRequest* asked = nullptr;
 
   void begin(coord::Coordinator& coordinator) override {
-    answer.code = coordinator.heartbeat(*asked, owner->context().env().clock.now());
+    answer.code = coordinator.heartbeat(*asked);
     owner->finish(*this);
   }
   void finish(Broker& broker) override {
@@ -123,7 +121,7 @@ struct LeaveCall final : CoordinatorCall {
   std::vector<wire::ErrorCode> codes;
 
   void begin(coord::Coordinator& coordinator) override {
-    answer.code = coordinator.leave(*asked, version, codes, owner->context().env().clock.now());
+    answer.code = coordinator.leave(*asked, version, codes);
     owner->finish(*this);
   }
   void finish(Broker& broker) override {

@@ -30,9 +30,7 @@ struct CommitCall : CoordinatorCall {
   std::span<typename Response::Topic> topics;
   std::span<typename Response::Partition> partitions;  // entries with NONE get the coordinator's result
 
-  void begin(coord::Coordinator& coordinator) override {
-    coordinator.commit(token(), wanted, owner->context().env().clock.now());
-  }
+  void begin(coord::Coordinator& coordinator) override { coordinator.commit(token(), wanted); }
   void finish(Broker& broker) override {
     // A non-coordinator may not know the topics yet, so the coordinator error overrides partition errors.
     const bool elsewhere = answer.code == wire::ErrorCode::not_coordinator ||

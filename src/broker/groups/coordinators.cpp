@@ -99,10 +99,11 @@ void Coordinators::follow(Machine& machine) {
   const replica::RaftGroup* group = machine.replica;
   const bool leads = group != nullptr && group->leading() && !context_.shutting_down();
   const Term term = leads ? group->term() : Term(0);
+  if (leads) machine.coordinator->set_time(context_.env().clock.now());
   if (term == machine.term) return;
   if (machine.term != Term(0)) machine.coordinator->lost_leadership();
   machine.term = term;
-  if (leads) machine.coordinator->became_leader(context_.env().clock.now());
+  if (leads) machine.coordinator->became_leader();
 }
 
 wire::ErrorCode Coordinators::check(RaftGroupId id) {
@@ -139,7 +140,7 @@ std::uint32_t Coordinators::flush(Machine& machine) {
     if (index) {
       machine.coordinator->proposed(*index);
     } else if (index.error() == Errc::too_large) {
-      machine.coordinator->rejected(wire::ErrorCode::invalid_commit_offset_size);
+      machine.coordinator->rejected();
     } else {
       break;  // retry in the next iteration; follow() handles lost leadership
     }
@@ -176,16 +177,15 @@ bool Coordinators::on_committed(RaftGroupId group, Index index, WallMs timestamp
   if (here.term != Term(0) && context_.options().injected_bug != InjectedBug::deposed_coordinator_responds)
     follow(here);
   // This runs inside the Raft group's commit, so responses are sent in the next loop iteration.
-  return here.coordinator->committed(index, timestamp, command, context_.env().clock.now());
+  return here.coordinator->committed(index, timestamp, command);
 }
 
 void Coordinators::save(RaftGroupId group, std::vector<std::byte>& out) {
-  if (context_.options().injected_bug != InjectedBug::groups_not_saved) machine(group).coordinator->save(out);
+  machine(group).coordinator->save(out);
 }
 
 void Coordinators::begin_saving(RaftGroupId group, StateRecords& out, bool everything) {
-  if (context_.options().injected_bug != InjectedBug::groups_not_saved)
-    machine(group).coordinator->begin_saving(out, everything);
+  machine(group).coordinator->begin_saving(out, everything);
 }
 
 Status Coordinators::load(RaftGroupId group, ByteView state) {
@@ -199,7 +199,7 @@ std::uint32_t Coordinators::do_work(Nanos now) {
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     Machine& here = machine(group->id());
     follow(here);
-    here.coordinator->tick(now, group->time());
+    here.coordinator->tick(group->time());
     if (check_topics) forget_topics(here);
     work += flush(here);
   }

@@ -1,7 +1,7 @@
 // Handles ConsumerGroupHeartbeat and the sessions of members of KIP-848 consumer groups.
-#include "consumer_group.h"
+#include "consumer_groups.h"
+
 #include "in_order.h"
-#include "joining.h"
 
 namespace esc::coord {
 
@@ -95,7 +95,7 @@ bool update_reading(ConsumerGroup& group, LiveConsumer& member, const HeartbeatR
 
 // --- ConsumerGroupHeartbeat ---
 
-Rejection Coordinator::check_heartbeat(const HeartbeatRequest& request, std::int16_t version) const {
+Rejection ConsumerGroups::check_heartbeat(const HeartbeatRequest& request, std::int16_t version) const {
   const auto invalid = [](std::string why) { return Rejection{ErrorCode::invalid_request, std::move(why)}; };
   if (request.group_id.empty() || request.group_id.size() > kGroupIdBytesMax)
     return {ErrorCode::invalid_group_id, "the group id is empty or too long"};
@@ -124,23 +124,24 @@ Rejection Coordinator::check_heartbeat(const HeartbeatRequest& request, std::int
   return {};
 }
 
-void Coordinator::consumer_heartbeat(Token token, const HeartbeatRequest& request, const JoinContext& context,
-                                     Nanos now) {
+void ConsumerGroups::consumer_heartbeat(Token token, const HeartbeatRequest& request,
+                                        const JoinContext& context) {
   const auto reject = [&](Rejection rejection) {
-    respond_to_member(token, rejection.code, request.member_id);
-    responses_.back().message = std::move(rejection.message);
+    ledger_.respond({.token = token,
+                     .code = rejection.code,
+                     .member_id = std::string(request.member_id),
+                     .message = std::move(rejection.message)});
   };
-  if (!leading_) return reject({ErrorCode::not_coordinator, ""});
   if (Rejection rejection = check_heartbeat(request, context.version); rejection.code != ErrorCode::none)
     return reject(std::move(rejection));
   const bool joins = request.member_epoch == kEpochJoin;
-  const auto opened = open_consumers(request.group_id, joins, now);
+  const auto opened = open(request.group_id, joins);
   if (!opened) return reject(opened.error());
   ConsumerGroup& group = **opened;
   if (!joins) {
     if (Rejection rejection = check_identity(group, request); rejection.code != ErrorCode::none)
       return reject(std::move(rejection));
-    if (request.member_epoch < 0) return leave_consumers(token, group, request, now);
+    if (request.member_epoch < 0) return leave(token, group, request);
   }
   std::vector<std::string> gone;
   const std::string id(request.member_id.empty() ? context.unique : request.member_id);
@@ -153,29 +154,28 @@ void Coordinator::consumer_heartbeat(Token token, const HeartbeatRequest& reques
   }
   LiveConsumer& member = **admitted;
   bool changed = describe_member(member, request, context) || joins;
-  const bool reads_again = update_reading(group, member, request, context.viewer, *topics_);
+  const bool reads_again = update_reading(group, member, request, context.viewer, topics_);
   if (reads_again || group.members.size() > before) ++group.epoch;
-  follow_topics(group, now);
+  follow_topics(group);
   const Partitions owned = request.topic_partitions ? read_owned(request) : Partitions();
   const bool moved = group.reconcile(member, request.topic_partitions ? &owned : nullptr);
   if (moved)
-    member.act_until =
-        member.revoking.empty() ? kNever : now + Nanos{member.rebalance_timeout_ms} * kMillisecond;
+    member.act_until = member.revoking.empty() ? kNever : ledger_.deadline_in(member.rebalance_timeout_ms);
   changed = changed || reads_again || moved;
-  if (changed) store_consumers(group, {&member}, gone);
-  begin_session(group, member, now);
-  arm(group, member.act_until);
+  if (changed) store(group, {&member}, gone);
+  begin_session(group, member);
+  ledger_.arm(group, member.act_until);
   // A member that sends a full request may not know its assignment.
   const bool full = request.rebalance_timeout_ms >= 0 && request.topic_partitions;
   respond_to_consumer(token, group, member, joins || full || moved);
 }
 
-ConsumerTimes Coordinator::times_of(const ConsumerGroup& group) const {
+ConsumerTimes ConsumerGroups::times_of(const ConsumerGroup& group) const {
   return options_.own_consumer_times ? options_.own_consumer_times(group.id) : options_.consumer_times;
 }
 
-void Coordinator::respond_to_consumer(Token token, const ConsumerGroup& group, const LiveConsumer& member,
-                                      bool with_partitions) {
+void ConsumerGroups::respond_to_consumer(Token token, const ConsumerGroup& group, const LiveConsumer& member,
+                                         bool with_partitions) {
   const bool waits = !group.settled(member) || group.epoch > group.assigned_epoch;
   Response result;
   result.token = token;
@@ -183,105 +183,89 @@ void Coordinator::respond_to_consumer(Token token, const ConsumerGroup& group, c
   result.generation = member.epoch;
   result.heartbeat_interval_ms = times_of(group).heartbeat_interval_ms / (waits ? kHeartbeatSpeedup : 1);
   if (with_partitions) result.partitions = member.assigned;
-  reply(std::move(result));
+  ledger_.respond_after_commit(std::move(result));
 }
 
-void Coordinator::follow_topics(ConsumerGroup& group, Nanos now) {
+void ConsumerGroups::follow_topics(ConsumerGroup& group) {
   const std::int32_t before = group.assigned_epoch;
-  group.follow(*topics_, now);
-  if (group.assigned_epoch != before) ++stats_.rebalances;
+  group.follow(topics_, ledger_.now());
+  if (group.assigned_epoch != before) ++ledger_.stats().rebalances;
 }
 
 // --- Consumer groups ---
 
-ConsumerGroup* Coordinator::find_consumers(std::string_view id) const {
-  const auto found = consumers_.find(id);
-  return found == consumers_.end() ? nullptr : found->second.get();
+ConsumerGroup& ConsumerGroups::activate(std::unique_ptr<ConsumerGroup> created) {
+  ConsumerGroup& group = *created;
+  ledger_.activate(std::move(created));
+  return group;
 }
 
-ConsumerGroup& Coordinator::keep(std::unique_ptr<ConsumerGroup> taken, Nanos now) {
-  ConsumerGroup& group = *taken;
-  consumers_[group.id] = std::move(taken);
-  for (auto& [id, member] : group.members) {
-    begin_session(group, member, now);
-    if (!member.revoking.empty()) expect_action(group, member, now);
+ConsumerGroup& ConsumerGroups::restore(std::string_view id, const StoredGroup& stored) {
+  ConsumerGroup& group = activate(std::make_unique<ConsumerGroup>(id, stored, topics_));
+  for (auto& [name, member] : group.members) {
+    begin_session(group, member);
+    if (!member.revoking.empty()) expect_action(group, member);
   }
   return group;
 }
 
-void Coordinator::forget_consumers(const std::string& id, Nanos now) {
-  ConsumerGroup* const group = find_consumers(id);
-  if (group == nullptr) return;
-  disarm(*group);
-  const std::uint32_t in_flight = group->in_flight;
-  const StoredGroup* const stored = state_.find(id);
-  auto anew = stored == nullptr ? std::make_unique<ConsumerGroup>(id, 0)
-                                : std::make_unique<ConsumerGroup>(id, *stored, *topics_);
-  anew->in_flight = in_flight;
-  keep(std::move(anew), now);
+void ConsumerGroups::revert(std::string_view id) {
+  if (find(id) == nullptr) return;
+  if (const StoredGroup* const stored = ledger_.state().find(id)) {
+    restore(id, *stored);
+  } else {
+    activate(std::make_unique<ConsumerGroup>(id, 0));
+  }
 }
 
-// Returns the group. For a joining member it creates or converts the group if necessary.
-std::expected<ConsumerGroup*, Rejection> Coordinator::open_consumers(std::string_view id, bool joins,
-                                                                     Nanos now) {
-  ConsumerGroup* const known = find_consumers(id);
-  if (known != nullptr && joins && !known->may_assign(*topics_)) {
+std::expected<ConsumerGroup*, Rejection> ConsumerGroups::open(std::string_view id, bool joins) {
+  ConsumerGroup* const known = find(id);
+  if (known != nullptr && joins && !known->may_assign(topics_)) {
     return std::unexpected(Rejection{ErrorCode::coordinator_load_in_progress,
                                      "the coordinator is still loading topic metadata"});
   }
   if (known != nullptr) return known;
-  Live* const classic = find(id, now);
+  ClassicGroup* const classic = classic_.find(id);
   if (!joins) {
-    if (classic != nullptr) settle(*classic);
+    if (classic != nullptr) classic_.settle(*classic);
     return std::unexpected(Rejection{ErrorCode::unknown_member_id, "the group has no such member"});
   }
-  if (classic != nullptr && classic->phase != Phase::empty) return upgrade(*classic, now);
-  if (classic == nullptr && rejects_new_group(id))
+  if (classic != nullptr && classic->phase != Phase::empty) return upgrade(*classic);
+  if (classic == nullptr && ledger_.rejects_new_group(id))
     return std::unexpected(Rejection{
         ErrorCode::group_max_size_reached,
         "the coordinator has reached its limit for consumer groups; delete unused consumer groups"});
-  auto group = std::make_unique<ConsumerGroup>(id, classic == nullptr ? 0 : classic->generation);
-  if (classic != nullptr) {
-    group->in_flight = classic->in_flight;
-    disarm(*classic);
-    live_.erase(live_.find(id));
-  }
-  return &keep(std::move(group), now);
+  return &activate(std::make_unique<ConsumerGroup>(id, classic == nullptr ? 0 : classic->generation));
 }
 
-void Coordinator::settle(ConsumerGroup& group) {
+void ConsumerGroups::settle(ConsumerGroup& group) {
   if (group.members.empty() && group.in_flight == 0) {
-    disarm(group);
-    consumers_.erase(consumers_.find(group.id));
+    ledger_.deactivate(group);
   } else if (group.due == kNever) {
     for (const auto& [id, member] : group.members)
-      arm(group, std::min(member.session_until, member.act_until));
+      ledger_.arm(group, std::min(member.session_until, member.act_until));
   }
 }
 
-void Coordinator::store_consumers(const ConsumerGroup& group,
-                                  const std::vector<const ConsumerMember*>& changed,
-                                  const std::vector<std::string>& gone) {
+void ConsumerGroups::store(const ConsumerGroup& group, const std::vector<const ConsumerMember*>& changed,
+                           const std::vector<std::string>& gone) {
   const ConsumerChange change{group.id, group.epoch, group.known_at, changed, {gone.begin(), gone.end()}};
   std::vector<std::byte> command;
   encode_consumers(change, command);
   if (command.size() > options_.command_bytes_max && changed.size() > 1) {
     // Only the conversion of a large classic group needs a split. A single member always fits.
     const auto middle = changed.begin() + static_cast<std::ptrdiff_t>(changed.size() / 2);
-    store_consumers(group, {changed.begin(), middle}, gone);
-    return store_consumers(group, {middle, changed.end()}, {});
+    store(group, {changed.begin(), middle}, gone);
+    return store(group, {middle, changed.end()}, {});
   }
-  propose(std::move(command), {.kind = Completion::Kind::consumers, .group = group.id});
+  ledger_.propose(std::move(command), {.kind = Completion::Kind::consumers, .group = group.id});
 }
 
 // --- Members ---
 
-// Returns the joining member, which may be new or rejoining. If it replaces a static member, the old member
-// id is added to `gone`.
-std::expected<LiveConsumer*, Rejection> Coordinator::admit(ConsumerGroup& group, std::string_view id,
-                                                           std::optional<std::string_view> instance,
-                                                           bool classic,
-                                                           std::vector<std::string>& gone) const {
+std::expected<LiveConsumer*, Rejection> ConsumerGroups::admit(ConsumerGroup& group, std::string_view id,
+                                                              std::optional<std::string_view> instance,
+                                                              bool classic, std::vector<std::string>& gone) {
   const auto reject = [](ErrorCode code, std::string_view why) {
     return std::unexpected(Rejection{code, std::string(why)});
   };
@@ -300,7 +284,7 @@ std::expected<LiveConsumer*, Rejection> Coordinator::admit(ConsumerGroup& group,
   } else if (known != group.members.end()) {
     member = &known->second;
   } else if (group.members.size() >= options_.group_members_max) {
-    rejections_.members.add(group.id);
+    ledger_.rejections().members.add(group.id);
     return reject(ErrorCode::group_max_size_reached,
                   "the consumer group has reached tuning.consumer_groups.members_max");
   } else {
@@ -313,55 +297,52 @@ std::expected<LiveConsumer*, Rejection> Coordinator::admit(ConsumerGroup& group,
   return member;
 }
 
-void Coordinator::leave_consumers(Token token, ConsumerGroup& group, const HeartbeatRequest& request,
-                                  Nanos now) {
+void ConsumerGroups::leave(Token token, ConsumerGroup& group, const HeartbeatRequest& request) {
   Response result;
   result.token = token;
   result.member_id = request.member_id;
   result.generation = request.member_epoch;
   if (request.member_epoch == kEpochLeave) {
-    remove_consumers(group, {std::string(request.member_id)}, now);
+    remove_members(group, {std::string(request.member_id)});
   } else {
     // The static member keeps its partitions until its session expires.
     LiveConsumer& member = group.members.find(request.member_id)->second;
     member.epoch = kEpochAway;
     member.act_until = kNever;
-    store_consumers(group, {&member}, {});
-    begin_session(group, member, now);
+    store(group, {&member}, {});
+    begin_session(group, member);
   }
-  reply(std::move(result));
+  ledger_.respond_after_commit(std::move(result));
 }
 
-// May convert or delete the group, which invalidates `group`.
-void Coordinator::remove_consumers(ConsumerGroup& group, const std::vector<std::string>& gone, Nanos now) {
+void ConsumerGroups::remove_members(ConsumerGroup& group, const std::vector<std::string>& gone) {
   for (const std::string& id : gone) group.erase(id);
-  if (!group.members.empty() && group.all_classic()) return downgrade(group, now);
+  if (!group.members.empty() && group.all_classic()) return downgrade(group);
   ++group.epoch;
-  store_consumers(group, {}, gone);
+  store(group, {}, gone);
   settle(group);
 }
 
-void Coordinator::begin_session(ConsumerGroup& group, LiveConsumer& member, Nanos now) {
+void ConsumerGroups::begin_session(ConsumerGroup& group, LiveConsumer& member) {
   const std::int32_t timeout_ms =
       member.classic() ? member.session_timeout_ms : times_of(group).session_timeout_ms;
-  member.session_until = now + Nanos{timeout_ms} * kMillisecond;
-  arm(group, member.session_until);
+  member.session_until = ledger_.deadline_in(timeout_ms);
+  ledger_.arm(group, member.session_until);
 }
 
-// Starts the member's rebalance timeout unless it is already running.
-void Coordinator::expect_action(ConsumerGroup& group, LiveConsumer& member, Nanos now) {
-  if (member.act_until == kNever) member.act_until = now + Nanos{member.rebalance_timeout_ms} * kMillisecond;
-  arm(group, member.act_until);
+void ConsumerGroups::expect_action(ConsumerGroup& group, LiveConsumer& member) {
+  if (member.act_until == kNever) member.act_until = ledger_.deadline_in(member.rebalance_timeout_ms);
+  ledger_.arm(group, member.act_until);
 }
 
-void Coordinator::check_deadlines(ConsumerGroup& group, Nanos now) {
+void ConsumerGroups::check_deadlines(ConsumerGroup& group) {
   std::vector<std::string> late;
   for (const auto& [id, member] : group.members) {
-    if (member.session_until <= now || member.act_until <= now) late.push_back(id);
+    if (member.session_until <= ledger_.now() || member.act_until <= ledger_.now()) late.push_back(id);
   }
-  stats_.members_expired += late.size();
+  ledger_.stats().members_expired += late.size();
   if (late.empty()) return settle(group);
-  remove_consumers(group, late, now);
+  remove_members(group, late);
 }
 
 }  // namespace esc::coord
