@@ -95,7 +95,8 @@ BROKER_ACCESS = [
     (re.compile(r"\b(replica_of|resolve_item)\("),
      ("include/esc/broker/call.h", "src/broker/core/scatter.h", "src/broker/core/service_router.cpp", "src/broker/fetch/fetch_call.h",
       "src/broker/fetch/fetch_wait.cpp", "src/broker/admin/metadata_receiver.cpp", "src/broker/api/describe_producers.cpp",
-      "src/broker/api/transactions.cpp", "src/broker/api/write_txn_markers.cpp"),
+      "src/broker/api/transactions.cpp", "src/broker/api/write_txn_markers.cpp", "src/broker/core/coordinator_table.h",
+      "src/broker/transactions/transactions.cpp"),
      "the node may have no replica of a Raft group: send a RaftGroupCall or a Part, or use local_groups()"),
     (re.compile(r"\besc/controller/(controller|committed_catalog)\.h|\bcommitted_catalog\("),
      ("src/broker/broker.cpp", "src/broker/raft_callbacks.cpp", "src/broker/lifecycle.cpp", "src/broker/admin/controller_client.cpp",
@@ -103,6 +104,19 @@ BROKER_ACCESS = [
      "the node may have no controller: read the ClusterView, and send changes to the ControllerClient"),
     (re.compile(r"\bsend_service\("), ("src/broker/core/service_router.cpp",),
      "the node may have no link of a Raft group: use peer::Rpc"),
+]
+# (the beginnings of paths, a pattern that those files must not contain, the rule)
+FILE_BANS = [
+    (("include/esc/controller/committed_catalog.", "src/controller/committed_catalog.", "src/broker/core/coordinator_host."),
+     re.compile(r"\b(RaftGroup|replica_of|local_groups)\b|/raft_group\.h"),
+     "a state machine must not know its Raft group: append through replica::CommandLog"),
+    (("include/esc/txn/", "src/txn/", "src/broker/transactions/"),
+     re.compile(r"\bcoord(::(?!ProposalQueue\b)|/(?!proposal_queue\.h))|\bgroups/|\bCoordinators\b"),
+     "transactions must not know consumer groups: their results reach offsets through replica::TransactionalState"),
+    (("src/broker/groups/",), re.compile(r"\btxn::Coordinator\b|\btxn/coordinator\.h|\btransactions/"),
+     "consumer groups must not know the transaction coordinator"),
+    (("src/coord/ledger.", "src/coord/classic_groups.", "src/coord/join.", "src/coord/members."),
+     re.compile(r'"(consumer_groups?|offsets)\.h"'), "the ledger and the classic groups must not know KIP-848 groups or Offsets"),
 ]
 BANNED_TEXT = [
     (re.compile(r"\b(TODO|FIXME|XXX|HACK)\b"), "an unfinished note: finish it, or open an issue"),
@@ -233,6 +247,13 @@ def check_broker_access(path: Path, text: str, code: str) -> Iterator[Finding]:
                 yield Finding(path, number, message)
 
 
+def check_file_bans(path: Path, text: str, code: str) -> Iterator[Finding]:
+    for files, pattern, message in FILE_BANS:
+        if path.as_posix().startswith(files):
+            for number in matching_lines(pattern, text, code):
+                yield Finding(path, number, message)
+
+
 def check_awaits(path, code):
     """What g++ 12 gets wrong: see include/esc/async/task.h."""
     for match in re.finditer(r"\b(?:if|while|switch) \(", code):
@@ -336,6 +357,7 @@ def check_tree(root):
         findings += check_purity(path, text, code)
         findings += check_module_bans(path, text, code)
         findings += check_broker_access(path, text, code)
+        findings += check_file_bans(path, text, code)
         findings += check_awaits(path, code)
         if path.parts[0] != "tests":
             findings += check_function_lengths(path, code)

@@ -89,6 +89,15 @@ class PlantedViolations(unittest.TestCase):
         self.assertEqual([line.split(": ")[0] for line in self.findings() if "no controller" in line],
                          ["src/broker/api/topics.cpp:1", "src/broker/api/topics.cpp:3"])
 
+    def test_a_state_machine_knows_no_other_one_and_no_raft_group(self) -> None:
+        for name, allowed, banned in (("src/broker/core/coordinator_host.h", "RaftGroupId id;", "replica::RaftGroup* group;"),
+                                      ("include/esc/txn/a.h", '#include "esc/coord/proposal_queue.h"', '#include "esc/coord/state.h"'),
+                                      ("src/broker/transactions/a.h", "coord::ProposalQueue<int> queue;", "Coordinators& groups;"),
+                                      ("src/broker/groups/a.h", "txn::Writer writer;", "txn::Coordinator& transactions;"),
+                                      ("src/coord/classic_groups.h", '#include "consumer_protocol.h"', '#include "consumer_group.h"')):
+            self.write(name, f"#pragma once\n{allowed}\n{banned}\n")
+            self.assertEqual([line.split(": ")[0] for line in self.findings() if line.startswith(name)], [f"{name}:3"])
+
     def test_linking_upward(self):
         self.write("src/wal/meson.build", "module_sources = files('wal.cpp')\nmodule_needs = ['replica']\n")
         self.assert_found("src/wal/meson.build", "links replica")

@@ -106,9 +106,6 @@ class Node final : RaftGroupObserver, RaftGroupOwner {
   [[nodiscard]] RaftGroup& group() { return *group_; }
 
  private:
-  Status on_metadata(RaftGroupId, Index, ByteView) override { return {}; }
-  void save_metadata(RaftGroupId, std::vector<std::byte>&) override {}
-  Status load_metadata(RaftGroupId, ByteView) override { return {}; }
   void on_partition(RaftGroupId, Partition&) override {}
   void on_leading(RaftGroupId, Term) override {}
   void on_leader_changed(RaftGroupId, NodeId, Term) override {}

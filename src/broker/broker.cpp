@@ -71,7 +71,7 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       authenticator_(std::make_unique<Authenticator>(context_)),
       committed_catalog_(std::make_unique<controller::CommittedCatalog>()),
       coordinators_(std::make_unique<Coordinators>(context_, rpc())),
-      transactions_(std::make_unique<Transactions>(context_, rpc(), *coordinators_, metrics)),
+      transactions_(std::make_unique<Transactions>(context_, rpc(), metrics)),
       catalog_waiters_(
           std::make_unique<CatalogWaiters>(context_, *service_router_, request_manager_, &run_handler)),
       leader_hints_(std::make_unique<LeaderHints>(context_, request_manager_)),
@@ -108,8 +108,6 @@ void Broker::add_group(replica::RaftGroup& group) {
         std::make_unique<ControllerClient>(context_, *service_router_, *catalog_follower_, *controller_);
     node_liveness_ = std::make_unique<NodeLiveness>(context_, *service_router_);
   }
-  coordinators_->on_group_added(group);
-  transactions_->on_group_added(group);
   metadata_receiver_->on_group_added(group);
 }
 

@@ -4,16 +4,16 @@
 
 namespace esc::controller {
 
-bool CommittedCatalog::apply(Index index, ByteView command) {
+bool CommittedCatalog::apply(Index index, WallMs, ByteView command) {
   if (index <= state_.applied()) return true;
   if (state_.apply(index, command).unknown) return false;
   if (unread_after_) unread_.push_back({.index = index, .bytes = {command.begin(), command.end()}});
   return true;
 }
 
-void CommittedCatalog::save(StateRecords& out, bool everything) {
+void CommittedCatalog::begin_saving(StateRecords& out, bool everything) {
   if (std::exchange(saved_, state_.applied()) == state_.applied() && !everything) return;
-  out.put(StateTable::catalog, {}, [this](std::vector<std::byte>& bytes) { state_.save(bytes); });
+  out.put(table(), {}, [this](std::vector<std::byte>& bytes) { state_.save(bytes); });
 }
 
 Status CommittedCatalog::load(ByteView state) {

@@ -42,7 +42,7 @@ const Options& Coordinator::options() const {
   return parts_->ledger.options();
 }
 
-void Coordinator::set_time(Nanos now) {
+void Coordinator::set_time(Nanos now, WallMs) {
   parts_->ledger.set_time(now);
 }
 

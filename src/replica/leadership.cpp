@@ -24,7 +24,7 @@ void Leadership::change(const raft::LeadershipChange& change) {
     noop_term_ = change.term;
     noop_index_ = change.noop_index;
     balance_at_ = 0;
-    if (context.is_injected(InjectedBug::leads_before_noop)) parts_.leading = true;
+    if (context.is_injected(InjectedBug::leads_before_noop)) parts_.set_leading(true);
   }
   const RaftGroupId group = context.options.id;
   context.logger.info("group_leader", {{"group", group}, {"term", change.term}, {"leader", change.leader}});
@@ -34,7 +34,7 @@ void Leadership::change(const raft::LeadershipChange& change) {
 void Leadership::committed(Index index) {
   if (noop_index_ == Index(0) || index < noop_index_ || !catalog_current_) return;
   noop_index_ = Index(0);
-  parts_.leading = true;
+  parts_.set_leading(true);
   parts_.participant.begin_leadership();
   const RaftGroupContext& context = parts_.context;
   const RaftGroupId group = context.options.id;
@@ -49,14 +49,14 @@ void Leadership::set_catalog_current(bool current) {
 
 void Leadership::lose() {
   const RaftGroupContext& context = parts_.context;
-  parts_.leading = false;
+  parts_.set_leading(false);
   noop_index_ = Index(0);
   parts_.proposals.lose_leadership();
   parts_.derived_state.lose_leadership();
   parts_.participant.lose_leadership();
   // Only a leader assigns offsets to uncommitted batches.
   if (!context.is_injected(InjectedBug::offsets_kept_at_step_down))
-    parts_.tail_cache.take_back(std::max(parts_.machine.next_serial(), parts_.ring.entry_front()));
+    parts_.tail_cache.take_back(std::max(parts_.applier.next_serial(), parts_.ring.entry_front()));
   parts_.log.drop_open();
   if (parts_.peers != nullptr) parts_.peers->forget_entries();
   parts_.waiters.fail(context.is_injected(InjectedBug::waiters_done_at_step_down) ? Errc::ok

@@ -182,6 +182,10 @@ std::expected<Index, Errc> Proposals::append_command(logfmt::EntryKind kind, Par
   return group_.log.append(kind, partition, body);
 }
 
+FeatureLevel Proposals::level() const {
+  return group_.context.level;
+}
+
 std::expected<Index, Errc> Proposals::set_log_start(PartitionId id, Offset start) {
   return append_command(logfmt::EntryKind::log_start, id, encode_log_start(start));
 }

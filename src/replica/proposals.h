@@ -9,6 +9,7 @@
 
 #include "esc/logfmt/entry.h"
 #include "esc/replica/appended.h"
+#include "esc/replica/state_machine.h"
 #include "memory/deduper.h"
 #include "memory/producer_state.h"
 
@@ -17,7 +18,7 @@ namespace esc::replica {
 struct RaftGroupState;
 class Checkpointer;
 
-class Proposals {
+class Proposals final : public CommandLog {
  public:
   Proposals(RaftGroupState& group, Checkpointer& checkpointer) : group_(group), checkpointer_(checkpointer) {}
 
@@ -30,7 +31,8 @@ class Proposals {
   [[nodiscard]] Errc waits_for_transaction(const Partition& partition, const BatchIds& ids,
                                            const txn::Writer* writer) const;
   [[nodiscard]] std::expected<Index, Errc> append_command(logfmt::EntryKind kind, PartitionId partition,
-                                                          ByteView body);
+                                                          ByteView body) override;
+  [[nodiscard]] FeatureLevel level() const override;
   [[nodiscard]] std::expected<Index, Errc> set_log_start(PartitionId id, Offset start);
   [[nodiscard]] std::expected<std::int64_t, Errc> take_producer_id();
   void raise_level(FeatureLevel level);

@@ -205,7 +205,7 @@ FeatureLevel RaftGroup::level() const {
 }
 
 FeatureLevel RaftGroup::begun_at() const {
-  return parts_->machine.begun_at();
+  return parts_->applier.begun_at();
 }
 
 void RaftGroup::keep_whole_log(bool keep) {

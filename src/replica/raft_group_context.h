@@ -13,6 +13,7 @@
 #include "esc/replica/raft_group_options.h"
 #include "esc/replica/raft_group_stats.h"
 #include "raft_group_clock.h"
+#include "state_machine_set.h"
 #include "suspect_stamps.h"
 
 namespace esc::replica {
@@ -27,11 +28,12 @@ struct RaftGroupContext {
   RaftGroupOptions options;
   RaftGroupObserver& listener;
   RaftGroupOwner& owner;
+  StateMachineSet state_machines{listener.replicated_state(options.id)};
   RaftGroupStats stats{};
   RaftGroupClock clock{};
   SuspectStamps suspect_stamps{options.peers.empty()};
   Nanos now = 0;                            // start of the current event loop iteration
-  FeatureLevel level = kFeatureLevelFirst;  // determines the formats written; set by StateMachine
+  FeatureLevel level = kFeatureLevelFirst;  // determines the formats written; set by Applier
   bool recovering = false;                  // the WAL is being replayed
   bool shutting_down = false;               // no more proposals
   bool failed = false;                      // nothing is acknowledged any more

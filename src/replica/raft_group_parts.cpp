@@ -8,14 +8,14 @@ RaftGroupParts::RaftGroupParts(io::Env env, obs::LogSource logger, const RaftGro
                                RaftGroupObserver& listener, RaftGroupOwner& owner)
     : RaftGroupState({.env = env, .logger = logger, .options = options, .listener = listener, .owner = owner},
                      *this),
-      machine(*this),
+      applier(*this),
       waiters(*this),
       leadership(*this),
       checkpointer(*this),
       proposals(*this, checkpointer),
       expiry(*this, proposals, checkpointer),
       compactor(*this, checkpointer, snapshots, source),
-      snapshots(*this, {machine, checkpointer, compactor, repair, peers}),
+      snapshots(*this, {applier, checkpointer, compactor, repair, peers}),
       timekeeper(*this, checkpointer, peers) {
   context.fail = [this](const std::string& what) { fail(what); };
   context.report_damage = [this](std::string_view what) { report_damage(what); };
@@ -37,6 +37,12 @@ bool RaftGroupParts::disk_full() {
          (log.disk_is_short() && !checkpointer.makes_room(context.now));
 }
 
+void RaftGroupParts::set_leading(bool leads) {
+  if (std::exchange(leading, leads) == leads) return;
+  if (leads) return context.state_machines.leadership_gained(proposals);
+  context.state_machines.leadership_lost();
+}
+
 void RaftGroupParts::report_events() {
   if (context.options.recorder == nullptr) return;
   flight::CoreRecorder& recorder = *context.options.recorder;
@@ -49,7 +55,7 @@ void RaftGroupParts::report_events() {
 void RaftGroupParts::fail(const std::string& what) {
   if (context.failed) return;
   context.failed = true;
-  leading = false;
+  set_leading(false);
   context.owner.on_failed(context.options.id, what);
   waiters.fail(Errc::io_error);
   partitions.fail_waiters(Errc::io_error);
@@ -66,7 +72,7 @@ void RaftGroupParts::leave_damaged(const std::string& what) {
     return fail(what + "; the quarantine marker could not be written: " + marked.error().message);
   }
   context.failed = true;
-  leading = false;
+  set_leading(false);
   context.owner.on_damaged(context.options.id, what);
   waiters.fail(Errc::io_error);
   partitions.fail_waiters(Errc::io_error);

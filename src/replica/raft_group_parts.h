@@ -1,7 +1,7 @@
 // The implementation of RaftGroup: its state and the components that operate on it. Only the coordinating
-// components (machine, leadership, checkpointer, peers, recovery) have access to the whole struct.
+// components (applier, leadership, checkpointer, peers, recovery) have access to the whole struct.
 //
-//   proposals --> log --> machine --> segments, derived_state, waiters
+//   proposals --> log --> applier --> segments, derived_state, waiters
 //                  ^----- peers, leadership, membership, admission, snapshots, repair
 //
 // Threading: the Raft group's CPU core.
@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "applier.h"
 #include "flight_events.h"
 #include "leadership.h"
 #include "log/checkpointer.h"
@@ -24,7 +25,6 @@
 #include "raft_group_state.h"
 #include "snapshot/snapshot_source.h"
 #include "snapshot/snapshots.h"
-#include "state_machine.h"
 #include "timekeeper.h"
 #include "waiters.h"
 
@@ -40,9 +40,11 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   std::uint32_t write_segments();
   // See RaftGroup::disk_full().
   [[nodiscard]] bool disk_full();
+  // Sets `leading` and tells the state machines of a change.
+  void set_leading(bool leads);
   void report_events();  // to the flight recorder
 
-  StateMachine machine;
+  Applier applier;
   Waiters waiters;
   Leadership leadership;
   Checkpointer checkpointer;
@@ -69,7 +71,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   void send(const raft::Message& message) override;
   void on_leadership(const raft::LeadershipChange& change) override { leadership.change(change); }
   void on_configuration(const raft::ConfigurationEntry& entry) override;
-  void on_commit(Index index) override { machine.advance(index); }
+  void on_commit(Index index) override { applier.advance(index); }
   void on_transfer_ended(bool done) override { leadership.transfer_ended(done); }
   void on_peer_regressed(NodeId peer) override;
   void on_contradiction(const raft::Contradiction& contradiction) override;

@@ -28,12 +28,12 @@ struct RaftGroupState {
   ReplicatedLog log;
   LeaderBranches participant;
 
-  // StateMachine updates these two fields.
+  // Applier updates these two fields.
   Index commit{0};  // the last applied index
   // The timestamp of the entry that first raised the feature level above 1. Expiry uses it as
   // store::RetentionRules::since_ms.
   WallMs upgraded_ms = 0;
-  // True while this node may assign offsets. Set by Leadership.
+  // True while this node may assign offsets. See RaftGroupParts::set_leading().
   bool leading = false;
 };
 

@@ -92,10 +92,10 @@ Status Recovery::load_checkpoint() {
                                             "; check whether directories were mixed up");
   }
   newest_time_ = checkpoint_.log_ms;
-  parts_.machine.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
+  parts_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
   parts_.partitions.highest_id().raise_to(checkpoint_.partition_max);
   parts_.partitions.highest_id().checkpointed(checkpoint_.through);
-  if (Status status = context.listener.load_metadata(group, checkpoint_.metadata); !status)
+  if (Status status = context.state_machines.load(checkpoint_); !status)
     return fail(Errc::unsupported, std::move(status.error().message));  // the checksum was valid
   for (const CheckpointPartition& record : checkpoint_.partitions) {
     const auto partition = parts_.partitions.open(record.identity, record.state);
@@ -238,7 +238,7 @@ Status Recovery::make_room() {
 }
 
 Status Recovery::commit(Index index) {
-  if (index > parts_.commit) parts_.machine.advance(index);
+  if (index > parts_.commit) parts_.applier.advance(index);
   if (parts_.context.failed)
     return fail(Errc::io_error, "replaying the write-ahead log failed; see the previous message");
   return {};

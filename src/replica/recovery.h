@@ -1,5 +1,5 @@
 // Recovers a replica at startup. It loads the checkpoint and replays the rest of the WAL through the same
-// frame ring and state machine as in normal operation.
+// frame ring and Applier as in normal operation.
 //
 // Threading: blocks the Raft group's CPU core.
 #pragma once

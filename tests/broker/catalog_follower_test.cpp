@@ -8,12 +8,12 @@ TEST(CatalogFollower, keeps_the_nodes_catalog_while_the_replica_is_behind_it) {
   const ClusterView& cluster = world.broker->context().cluster();
   world.apply_topic("first", {1});
   std::vector<std::byte> older;
-  world.broker->save_metadata(catalog::kCatalogGroup, older);
+  world.catalog_machine().save(older);
   world.apply_topic("second", {2});
   world.apply_deletion("first");
   const std::uint64_t version = cluster.topics_version();
 
-  ASSERT_TRUE(world.broker->load_metadata(catalog::kCatalogGroup, older).has_value());
+  ASSERT_TRUE(world.catalog_machine().load(older).has_value());
   world.metadata_index -= 2;
   world.turn();
   world.apply_topic("second", {2});

@@ -46,7 +46,7 @@ class WithoutReplica : public testing::TestWithParam<bool> {
   // Returns a name whose coordinator is in Raft group 1.
   static std::string name_without_coordinator() {
     std::string name = "name";
-    while (Coordinators::home(name, kGroups) != RaftGroupId(1)) name += '+';
+    while (coordinator_group(name, kGroups) != RaftGroupId(1)) name += '+';
     return name;
   }
   wire::FetchResponse fetch(std::int32_t session, std::int32_t epoch) {

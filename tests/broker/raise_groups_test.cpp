@@ -99,7 +99,7 @@ TEST_F(LaterGroup, gets_partitions_once_somebody_leads_it) {
 
 TEST_F(LaterGroup, has_no_consumer_groups) {
   for (const std::string_view name : {"a", "b", "c", "billing"})
-    EXPECT_EQ(Coordinators::home(name, world.broker->context().options().first_groups()), RaftGroupId(0));
+    EXPECT_EQ(coordinator_group(name, world.broker->context().options().first_groups()), RaftGroupId(0));
   const auto listed = world.call<wire::ListGroupsResponse>(wire::ListGroupsRequest{}, 4);
   EXPECT_EQ(listed.error_code, ErrorCode::none);
 }

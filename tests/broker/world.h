@@ -303,10 +303,12 @@ struct World final : replica::RaftGroupOwner, Router {
     ASSERT_EQ(create_topic(name, -1, partitions), wire::ErrorCode::none);
   }
 
+  replica::StateMachine& catalog_machine() const {
+    return *broker->replicated_state(catalog::kCatalogGroup).machines.front();
+  }
   // As if group 0 had committed it.
   void apply_metadata(const catalog::CatalogCommand& command) {
-    ASSERT_TRUE(
-        broker->on_metadata(RaftGroupId(0), Index(++metadata_index), catalog::encode(command)).has_value());
+    ASSERT_TRUE(catalog_machine().apply(Index(++metadata_index), 0, catalog::encode(command)));
     broker->do_work(clock.now());
   }
   void apply_topic(const std::string& name, std::vector<std::uint32_t> partitions) {

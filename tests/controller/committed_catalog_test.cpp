@@ -28,7 +28,7 @@ catalog::Catalog catalog_at(Index last) {
 struct CatalogFeed : testing::Test {
   void commit() {
     const Index index = source.state().applied() + 2;
-    ASSERT_TRUE(source.apply(index, user_command(index.value())));
+    ASSERT_TRUE(source.apply(index, 0, user_command(index.value())));
   }
   // Applies one update to `copy`, and describes it.
   std::string read() {

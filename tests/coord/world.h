@@ -37,7 +37,7 @@ struct World {
 
   // Returns the coordinator, with its time set to `now`.
   Coordinator& at_now() {
-    coordinator.set_time(now);
+    coordinator.set_time(now, wall_ms);
     return coordinator;
   }
 

@@ -101,11 +101,7 @@ struct ClusterNode final : RaftGroupObserver, RaftGroupOwner, peer::HelloHandler
         std::min({group->next_deadline(), acceptor->next_deadline(), loop->now() + 50 * kMillisecond}));
   }
 
-  Status on_metadata(RaftGroupId, Index, ByteView) override {
-    return knows_commands ? Status{} : fail(Errc::unsupported, "a command of a later release");
-  }
-  void save_metadata(RaftGroupId, std::vector<std::byte>&) override {}
-  Status load_metadata(RaftGroupId, ByteView) override { return {}; }
+  ReplicatedState replicated_state(RaftGroupId) override { return state; }
   void on_partition(RaftGroupId, Partition&) override {}
   void on_leader_changed(RaftGroupId, NodeId, Term) override {}
   void on_service(RaftGroupId, NodeId, peer::Service, ByteView) override {}
@@ -134,7 +130,7 @@ struct ClusterNode final : RaftGroupObserver, RaftGroupOwner, peer::HelloHandler
   std::unique_ptr<store::Resources> resources;
   std::unique_ptr<RaftGroup> group;
   std::unique_ptr<peer::Acceptor> acceptor;
-  bool knows_commands = true;
+  ReplicatedState state;  // for the next boot()
   std::string failure;
   std::string damage;
 };

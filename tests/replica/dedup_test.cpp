@@ -61,9 +61,6 @@ struct DedupWorld final : RaftGroupObserver, RaftGroupOwner {
   DedupWorld(const DedupWorld&) = delete;
   DedupWorld& operator=(const DedupWorld&) = delete;
 
-  Status on_metadata(RaftGroupId, Index, ByteView) override { return {}; }
-  void save_metadata(RaftGroupId, std::vector<std::byte>&) override {}
-  Status load_metadata(RaftGroupId, ByteView) override { return {}; }
   void on_partition(RaftGroupId, Partition&) override {}
   void on_leader_changed(RaftGroupId, NodeId, Term) override {}
   void on_service(RaftGroupId, NodeId, peer::Service, ByteView) override {}

@@ -157,22 +157,5 @@ TEST(Readable, is_what_a_level_has) {
   EXPECT_NE(why.find("start the newer release"), std::string::npos) << why;
 }
 
-TEST_F(Levels, a_command_that_nobody_knows_stops_the_group_at_each_start) {
-  ClusterNode& node = follower();
-  node.knows_commands = false;
-  const std::byte body[] = {std::byte{77}};
-  ASSERT_TRUE(
-      world.leader()->group->append_command(logfmt::EntryKind::metadata, PartitionId(0), body).has_value());
-  ASSERT_TRUE(world.run_until([&] { return node.failure == "a command of a later release"; }));
-  ASSERT_TRUE(commits());
-  node.crash();
-  EXPECT_TRUE(!node.boot() || world.run_until([&] { return !node.failure.empty(); }));
-  if (node.running()) node.crash();
-  node.knows_commands = true;
-  world.boot(node.number);
-  const Index end = world.leader()->group->commit_index();
-  EXPECT_TRUE(world.run_until([&] { return node.group->commit_index() >= end; })) << "nothing was skipped";
-}
-
 }  // namespace
 }  // namespace esc::replica::test

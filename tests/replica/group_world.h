@@ -141,9 +141,6 @@ struct World : RaftGroupObserver, RaftGroupOwner {
   World(const World&) = delete;
   World& operator=(const World&) = delete;
 
-  Status on_metadata(RaftGroupId, Index, ByteView) override { return {}; }
-  void save_metadata(RaftGroupId, std::vector<std::byte>&) override {}
-  Status load_metadata(RaftGroupId, ByteView) override { return {}; }
   void on_partition(RaftGroupId, Partition& partition) override {
     if (partition.deleted()) ++partitions_deleted;
   }

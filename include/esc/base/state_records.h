@@ -16,7 +16,8 @@
 
 namespace esc {
 
-// These values are stored on disk and must not change.
+// These values are stored on disk and must not change. Tables 3 to 6 belong to the partitions. Every other
+// table belongs to one replica::StateMachine.
 enum class StateTable : std::uint8_t {
   catalog = 0,
   consumer_groups = 1,

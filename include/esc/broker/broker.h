@@ -61,17 +61,7 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] std::size_t connection_count() const;
 
   // --- replica::RaftGroupObserver, implemented in raft_callbacks.cpp ---------------------------------
-  [[nodiscard]] Status on_metadata(RaftGroupId group, Index index, ByteView command) override;
-  [[nodiscard]] Status on_coordinator(RaftGroupId group, Index index, WallMs timestamp,
-                                      ByteView command) override;
-  [[nodiscard]] Status on_transactional_id(RaftGroupId group, Index index, WallMs timestamp,
-                                           ByteView command) override;
-  void on_branch_ended(RaftGroupId group, Index index, WallMs timestamp, std::int64_t producer,
-                       txn::Verdict verdict) override;
-  void save_metadata(RaftGroupId group, std::vector<std::byte>& out) override;
-  void begin_saving_metadata(RaftGroupId group, StateRecords& out, bool everything) override;
-  [[nodiscard]] bool save_some_metadata(RaftGroupId group) override;
-  [[nodiscard]] Status load_metadata(RaftGroupId group, ByteView state) override;
+  [[nodiscard]] replica::ReplicatedState replicated_state(RaftGroupId group) override;
   void on_partition(RaftGroupId group, replica::Partition& partition) override;
   void on_leading(RaftGroupId group, Term term) override;
   void on_leader_changed(RaftGroupId group, NodeId leader, Term term) override;

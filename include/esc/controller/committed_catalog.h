@@ -9,23 +9,23 @@
 #include <optional>
 #include <vector>
 
-#include "esc/base/state_records.h"
 #include "esc/catalog/catalog.h"
 #include "esc/catalog/feed.h"
+#include "esc/replica/state_machine.h"
 
 namespace esc::controller {
 
-class CommittedCatalog {
+class CommittedCatalog final : public replica::StateMachine {
  public:
+  CommittedCatalog() : StateMachine(logfmt::EntryKind::metadata, StateTable::catalog) {}
+
   [[nodiscard]] const catalog::Catalog& state() const { return state_; }
 
-  // Applies a catalog command that was just committed or is replayed from the WAL. Returns false if the
-  // command is unknown because a later release wrote it.
-  [[nodiscard]] bool apply(Index index, ByteView command);
-  // Writes the whole catalog to the checkpoint `out` as one entry. If `everything` is false, the write is
-  // skipped when the catalog has not changed since the previous call.
-  void save(StateRecords& out, bool everything);
-  [[nodiscard]] Status load(ByteView state);
+  [[nodiscard]] bool apply(Index index, WallMs timestamp, ByteView command) override;
+  // Writes the whole catalog as one record, unless it is unchanged and `everything` is false.
+  void begin_saving(StateRecords& out, bool everything) override;
+  void save(std::vector<std::byte>& out) const override { state_.save(out); }
+  [[nodiscard]] Status load(ByteView state) override;
 
   // Implements catalog::Feed::next().
   [[nodiscard]] std::optional<catalog::Update> next(std::optional<Index> known);

@@ -51,8 +51,9 @@ class Coordinator {
   Coordinator& operator=(Coordinator&&) noexcept;
 
   [[nodiscard]] const Options& options() const;
-  // Sets the monotonic time that all later calls use. Only a leader needs it.
-  void set_time(Nanos now);
+  // Sets the monotonic time that all later calls use. Only a leader needs it. The coordinator does not use
+  // the node's wall clock.
+  void set_time(Nanos now, WallMs wall_ms);
 
   // --- Raft log ---
 

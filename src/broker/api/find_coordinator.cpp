@@ -73,7 +73,7 @@ Coordinator locate(CoreContext& context, const Request& request, std::int8_t key
             ? "Group authorization failed: the ACLs do not allow the client to describe this consumer group"
             : "Transactional id authorization failed: the ACLs do not allow the client to describe this id");
   }
-  const RaftGroupId home = Coordinators::home(key, context.options().first_groups());
+  const RaftGroupId home = coordinator_group(key, context.options().first_groups());
   const NodeView* leader = context.cluster().find_node(context.cluster().leader(home));
   if (leader == nullptr) {
     return reject(wire::ErrorCode::coordinator_not_available, "the coordinator is being elected: try again");

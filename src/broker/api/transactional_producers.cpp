@@ -84,7 +84,7 @@ void handle_add_offsets_to_txn(Broker& broker, Request& request) {
   if (rejection == wire::ErrorCode::none)
     rejection = Access(context, request).check_group(auth::Operation::read, asked->group_id);
   txn::Request wanted = request_of(txn::Request::Kind::add, request, asked->transactional_id, *asked);
-  wanted.groups = {Coordinators::home(asked->group_id, context.options().first_groups())};
+  wanted.groups = {coordinator_group(asked->group_id, context.options().first_groups())};
   pass_to_coordinator<wire::AddOffsetsToTxnResponse>(broker, request, rejection, std::move(wanted));
 }
 

@@ -1,8 +1,5 @@
-// Connects consumer group requests to the Raft log. A core has one coord::Coordinator for each Raft group
-// that it owns. A hash of a consumer group's name selects its Raft group, whose leader is the coordinator.
-//
-//   request -> CoordinatorCall to the Raft group's core -> Coordinator -> Raft log -> commit
-//           -> response -> the call returns to the request's core
+// Passes consumer group requests to the coordinators of this core, and returns their responses. A core has
+// one coord::Coordinator for each of its Raft groups.
 //
 // A delayed call waits in the Coordinator. If its connection closes meanwhile, the response is discarded.
 //
@@ -12,9 +9,8 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
-#include <vector>
 
-#include "esc/broker/core_context.h"
+#include "../core/coordinator_table.h"
 #include "esc/coord/coordinator.h"
 #include "esc/coord/topics.h"
 #include "forwarded_reads.h"
@@ -79,62 +75,50 @@ class KnownTopics final : public coord::Topics {
 [[nodiscard]] bool is_current(const ClusterView& cluster, std::string_view topic,
                               const coord::TopicOffsets& offsets);
 
+// The consumer groups of one Raft group.
+class GroupCoordinatorHost final : public CoordinatorHost<coord::Coordinator>,
+                                   public replica::TransactionalState {
+ public:
+  GroupCoordinatorHost(CoreContext& context, const coord::Topics& topics);
+
+  [[nodiscard]] bool has_waiting_commands() const override { return coordinator().proposal() != nullptr; }
+  void end_transaction(Index index, WallMs timestamp, std::int64_t producer, bool committed) override {
+    coordinator().end_transaction(index, timestamp, producer, committed);
+  }
+};
+
 class Coordinators {
  public:
   Coordinators(CoreContext& context, peer::Rpc& rpc);
 
-  void on_group_added(replica::RaftGroup& group) { machine(group.id()).replica = &group; }
-
-  // Returns the Raft group that stores a consumer group. The mapping is the same on all nodes and never
-  // changes.
-  [[nodiscard]] static RaftGroupId home(std::string_view group, std::uint32_t first_groups);
-  // Returns NONE if this node coordinates the Raft group's consumer groups, and otherwise the error for
-  // clients.
-  [[nodiscard]] wire::ErrorCode check(RaftGroupId group);
+  [[nodiscard]] GroupCoordinatorHost& host(RaftGroupId group) { return hosts_[group]; }
+  [[nodiscard]] coord::Coordinator& of(RaftGroupId group) { return hosts_[group].coordinator(); }
+  [[nodiscard]] wire::ErrorCode check(RaftGroupId group) { return hosts_.check(group); }
 
   [[nodiscard]] CoreContext& context() { return context_; }
   void begin(CoordinatorCall& call);
   void finish(CoordinatorCall& call);
-  [[nodiscard]] coord::Coordinator& of(RaftGroupId group) { return *machine(group).coordinator; }
   [[nodiscard]] ForwardedReads& forwarded_reads() { return forwarded_reads_; }
-  // Returns true if commands are waiting for space in the Raft log.
-  [[nodiscard]] bool has_proposals(RaftGroupId group) { return of(group).proposal() != nullptr; }
 
   // The consumer groups currently coordinated on this core, and the core's counters since startup.
   struct Totals {
     coord::GroupCounts groups;
     coord::CoordinatorStats stats;
   };
-  [[nodiscard]] Totals totals() const;
-
-  // Applies a committed command. Returns false if the command is from a later release and is not understood.
-  [[nodiscard]] bool on_committed(RaftGroupId group, Index index, WallMs timestamp, ByteView command);
-  void save(RaftGroupId group, std::vector<std::byte>& out);
-  void begin_saving(RaftGroupId group, StateRecords& out, bool everything);
-  [[nodiscard]] bool save_some(RaftGroupId group) { return machine(group).coordinator->save_some(); }
-  [[nodiscard]] Status load(RaftGroupId group, ByteView state);
+  [[nodiscard]] Totals totals();
 
   std::uint32_t do_work(Nanos now);
   // Fails all waiting and future requests with NOT_COORDINATOR (16).
   void begin_shutdown();
 
  private:
-  struct Machine {
-    replica::RaftGroup* replica = nullptr;  // null while the replica replays its WAL
-    Term term;                              // the term in which this node leads, or 0 if it is not the leader
-    std::unique_ptr<coord::Coordinator> coordinator;
-  };
-  [[nodiscard]] Machine& machine(RaftGroupId group);
-  // Notifies the coordinator when this node gains or loses leadership.
-  void follow(Machine& machine);
   // Appends pending commands to the Raft log and completes the calls that have a response.
-  std::uint32_t flush(Machine& machine);
-  void forget_topics(Machine& machine) const;
+  std::uint32_t flush(GroupCoordinatorHost& host);
+  void forget_topics(coord::Coordinator& coordinator) const;
 
   CoreContext& context_;
   KnownTopics topics_;
-  // Indexed by Raft group id. An element is null until this core first uses that Raft group.
-  std::vector<std::unique_ptr<Machine>> machines_;
+  CoordinatorTable<GroupCoordinatorHost> hosts_;
   ForwardedReads forwarded_reads_;
   IntrusiveList<CoordinatorCall> beginning_;
   IntrusiveList<CoordinatorCall> finishing_;

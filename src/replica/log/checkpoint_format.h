@@ -5,6 +5,7 @@
 //   magic u64, version u32, body size u32, body, CRC-32C of all preceding bytes
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "esc/base/byte_codec.h"
 #include "esc/base/feature_level.h"
 #include "esc/base/result.h"
+#include "esc/base/state_records.h"
 #include "esc/io/disk.h"
 #include "esc/raft/configuration.h"
 #include "esc/replica/partition.h"
@@ -43,6 +45,9 @@ struct SavedState {
   std::vector<std::byte> tail{};
 };
 
+// The saved state of each state machine that has any.
+using StateSections = std::map<StateTable, std::vector<std::byte>>;
+
 struct Checkpoint {
   // Determines which fields the file contains. Release 0.1.0 can read files of feature level 1.
   FeatureLevel level = kFeatureLevelFirst;
@@ -56,14 +61,15 @@ struct Checkpoint {
   bool installed = false;
   PartitionId partition_max{0};     // highest id ever created in this Raft group; ids are not reused
   std::uint64_t producer_ids = 0;   // number of producer ids that this Raft group has reserved
-  std::vector<std::byte> metadata;  // the state of the RaftGroupObserver
+  std::vector<std::byte> metadata;  // the state machines below feature level 4; see decode_metadata()
   std::vector<CheckpointPartition> partitions;
   // The time of the checkpoint according to the timestamps in the Raft log. It is 0 if unknown, which is
   // always the case at feature level 1.
   WallMs log_ms = 0;
   // The encoded transaction branches (see Branches). Present at feature level 3 and above.
   std::vector<std::byte> branches{};
-  SavedState state{};  // replaces `metadata` and `partitions` on disk since feature level 4
+  SavedState state{};        // replaces `metadata` and `partitions` on disk since feature level 4
+  StateSections sections{};  // filled by expand_state()
 };
 
 // Appends the encoded checkpoint to `out`.

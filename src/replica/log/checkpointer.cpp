@@ -55,7 +55,7 @@ bool Checkpointer::makes_room(Nanos now) {
 // Returns the index up to which all entries are in segment files or applied.
 Index Checkpointer::settled() {
   settled_cursor_ = std::max(settled_cursor_, parts_.ring.entry_front());
-  for (; settled_cursor_ < parts_.machine.next_serial(); ++settled_cursor_) {
+  for (; settled_cursor_ < parts_.applier.next_serial(); ++settled_cursor_) {
     const EntryRecord& record = parts_.ring.entry(settled_cursor_);
     if (parts_.context.is_injected(InjectedBug::checkpoint_past_deferred) && record.partition != nullptr &&
         record.partition->backlog().deferred)
@@ -229,8 +229,7 @@ void Checkpointer::take_whole_state() {
     parts_.derived_state.save(*listed_[i], parts_.commit, checkpoint_.partitions[kept++], forgotten_);
   }
   checkpoint_.partitions.resize(kept);
-  checkpoint_.metadata.clear();
-  parts_.context.listener.save_metadata(parts_.context.options.id, checkpoint_.metadata);
+  checkpoint_.metadata = parts_.context.state_machines.save_metadata();
   start_file();
 }
 

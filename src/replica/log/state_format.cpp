@@ -8,17 +8,22 @@
 namespace esc::replica {
 namespace {
 
+// The version of the metadata field is also its number of sections.
+constexpr std::uint32_t kCatalogOnly = 1;  // the field is the catalog itself, which starts with this version
+constexpr std::uint32_t kWithConsumerGroups = 2;
+constexpr std::uint32_t kWithTransactions = 3;  // written only if there is transaction state
+
 // The newest value of each key.
 using StateValues = std::map<std::string_view, ByteView>;
-using StateTables = std::array<StateValues, std::to_underlying(StateTable::producers) + 1>;
+using StateTables = std::map<StateTable, StateValues>;
 
 bool read_state_records(ByteView bytes, StateTables& tables) {
   ByteReader reader(bytes);
   while (!reader.at_end()) {
-    const auto table = reader.number<std::uint8_t>();
+    const auto table = static_cast<StateTable>(reader.number<std::uint8_t>());
     const std::string_view key = as_text(reader.blob());
     const ByteView value = reader.blob();
-    if (reader.failed() || table >= tables.size()) return false;
+    if (reader.failed()) return false;
     if (value.empty()) {
       tables[table].erase(key);
     } else {
@@ -28,17 +33,15 @@ bool read_state_records(ByteView bytes, StateTables& tables) {
   return true;
 }
 
-// Builds each metadata section by concatenating its table's values in key order, header first.
-void expand_metadata(const StateTables& tables, std::vector<std::byte>& metadata) {
-  const auto parts = std::span(tables).first(std::to_underlying(StateTable::transactional_ids) + 1);
-  if (std::ranges::all_of(parts, &StateValues::empty)) return;
-  ByteWriter writer(metadata);
-  writer.number(static_cast<std::uint32_t>(parts.size()));
-  for (const StateValues& values : parts) {
-    std::vector<std::byte> part;
-    for (const auto& [key, value] : values) ByteWriter(part).bytes(value);
-    writer.blob(part);
+// Builds each section by concatenating its table's values in key order, header first.
+StateSections expand_sections(const StateTables& tables) {
+  StateSections sections;
+  for (const auto& [table, values] : tables) {
+    if (holds_partition_state(table) || values.empty()) continue;
+    ByteWriter section(sections[table]);
+    for (const auto& [key, value] : values) section.bytes(value);
   }
+  return sections;
 }
 
 // Calls visit(value) for each key of one partition. The table may also contain keys of deleted partitions.
@@ -49,21 +52,19 @@ void each_of_partition(const StateValues& values, PartitionId partition, const a
     visit(at->second);
 }
 
-bool expand_partition(const StateTables& tables, std::uint64_t oldest_producer,
-                      CheckpointPartition& partition) {
-  const auto table = [&](StateTable name) -> const StateValues& { return tables[std::to_underlying(name)]; };
+bool expand_partition(StateTables& tables, std::uint64_t oldest_producer, CheckpointPartition& partition) {
   const PartitionId id = partition.identity.id;
   bool valid = true;
-  each_of_partition(table(StateTable::segments), id, [&](ByteView value) {
+  each_of_partition(tables[StateTable::segments], id, [&](ByteView value) {
     ByteReader reader(value);
     partition.state.segments.push_back(decode_segment_value(reader));
     valid = valid && reader.at_end();
   });
   ByteWriter memory(partition.memory);
-  each_of_partition(table(StateTable::aborted), id, [&](ByteView value) {
+  each_of_partition(tables[StateTable::aborted], id, [&](ByteView value) {
     write_section(partition.memory, Section::aborted, [&] { memory.bytes(value); });
   });
-  each_of_partition(table(StateTable::producers), id, [&](ByteView value) {
+  each_of_partition(tables[StateTable::producers], id, [&](ByteView value) {
     ByteReader reader(value);
     const auto serial = reader.number<std::uint64_t>();
     valid = valid && !reader.failed();
@@ -78,6 +79,39 @@ bool expand_partition(const StateTables& tables, std::uint64_t oldest_producer,
 
 }  // namespace
 
+std::vector<std::byte> encode_metadata(StateSections sections) {
+  const std::uint32_t version =
+      sections[StateTable::transactional_ids].empty() ? kWithConsumerGroups : kWithTransactions;
+  std::vector<std::byte> metadata;
+  ByteWriter writer(metadata);
+  writer.number(version);
+  for (std::uint32_t table = 0; table < version; ++table)
+    writer.blob(sections[static_cast<StateTable>(table)]);
+  return metadata;
+}
+
+Result<StateSections> decode_metadata(ByteView metadata) {
+  StateSections sections;
+  if (metadata.empty()) return sections;
+  ByteReader reader(metadata);
+  const auto version = reader.number<std::uint32_t>();
+  if (version == kCatalogOnly) {
+    sections[StateTable::catalog].assign(metadata.begin(), metadata.end());
+    return sections;
+  }
+  if (version != kWithConsumerGroups && version != kWithTransactions) {
+    return fail(Errc::unsupported,
+                "the metadata in the checkpoint has version " + std::to_string(version) +
+                    ", but this build reads only versions 1 to 3; use the build that wrote it");
+  }
+  for (std::uint32_t table = 0; table < version; ++table) {
+    const ByteView state = reader.blob();
+    if (!state.empty()) sections[static_cast<StateTable>(table)].assign(state.begin(), state.end());
+  }
+  if (!reader.at_end()) return fail(Errc::corruption, "cannot decode the metadata in the checkpoint");
+  return sections;
+}
+
 std::string state_file_path(const std::string& directory, std::uint64_t generation) {
   return directory + "/" + std::string(kStateFilePrefix) + std::to_string(generation);
 }
@@ -91,8 +125,8 @@ Status expand_state(Checkpoint& checkpoint, ByteView file, const std::string& pa
   StateTables tables;
   if (!read_state_records(file, tables) || !read_state_records(state.tail, tables))
     return damaged_checkpoint(path, "its state records cannot be decoded");
-  expand_metadata(tables, checkpoint.metadata);
-  for (const auto& [key, value] : tables[std::to_underlying(StateTable::partitions)]) {
+  checkpoint.sections = expand_sections(tables);
+  for (const auto& [key, value] : tables[StateTable::partitions]) {
     ByteReader reader(value);
     CheckpointPartition& partition = checkpoint.partitions.emplace_back(decode_partition_value(reader));
     partition.memory_through = std::max(partition.memory_through, state.through);

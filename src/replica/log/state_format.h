@@ -1,5 +1,5 @@
 // The format of state records, the key-value pairs in which checkpoints store state at feature level 4 and
-// above (docs/formats/checkpoint.md).
+// above (docs/formats/checkpoint.md), and the format of the metadata field that they replace.
 #pragma once
 
 #include <array>
@@ -42,7 +42,18 @@ using StateKey = std::array<std::byte, 12>;
 [[nodiscard]] std::string state_file_path(const std::string& directory, std::uint64_t generation);
 inline constexpr std::string_view kStateFilePrefix = "state-";
 
-// Fills in the metadata and partitions of a decoded checkpoint from its state records. `file` holds the
+// Returns true if the table belongs to the replica itself. Every other table is the section of a state
+// machine.
+[[nodiscard]] inline bool holds_partition_state(StateTable table) {
+  return table >= StateTable::partitions && table <= StateTable::producers;
+}
+
+// These two convert between sections and Checkpoint::metadata, which has the tables 0 to 2 in order and no
+// tags.
+[[nodiscard]] std::vector<std::byte> encode_metadata(StateSections sections);
+[[nodiscard]] Result<StateSections> decode_metadata(ByteView metadata);
+
+// Fills in the sections and partitions of a decoded checkpoint from its state records. `file` holds the
 // contents of its state file. `path` appears only in error messages.
 [[nodiscard]] Status expand_state(Checkpoint& checkpoint, ByteView file, const std::string& path);
 

@@ -66,7 +66,7 @@ void StateSaver::begin(Checkpoint& checkpoint, std::span<Partition* const> parti
   checkpoint.state.oldest_producer = producers.oldest_serial();
   if (!context.is_injected(InjectedBug::producers_not_in_checkpoint))
     producers.begin_saving(records_, everything_);
-  context.listener.begin_saving_metadata(context.options.id, records_, everything_);
+  context.state_machines.begin_saving(records_, everything_);
 }
 
 // A checkpoint in progress still includes the partition. The next one erases it.
@@ -115,8 +115,7 @@ bool StateSaver::save_some() {
     if (!partition.deleted()) save_partition(partition);
     if (saved(partition.id()).round == round_ && !save_aborted(partition)) return false;
   }
-  return group_.derived_state.producers().table().save_some() &&
-         group_.context.listener.save_some_metadata(group_.context.options.id);
+  return group_.derived_state.producers().table().save_some() && group_.context.state_machines.save_some();
 }
 
 void StateSaver::save_partition(Partition& partition) {

@@ -4,13 +4,13 @@
 #include <cstring>
 #include <iterator>
 
+#include "../applier.h"
 #include "../log/checkpointer.h"
 #include "../log/state_format.h"
 #include "../members/peers.h"
 #include "../members/repair.h"
 #include "../partitions/compactor.h"
 #include "../raft_group_state.h"
-#include "../state_machine.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::replica {
@@ -171,10 +171,10 @@ void SnapshotFetch::begin_records() {
     if (std::none_of(checkpoint_.partitions.begin(), checkpoint_.partitions.end(), named))
       gone.push_back(partition->id());
   }
-  for (const PartitionId id : gone) neighbours_.machine.delete_partition(id, checkpoint_.through);
+  for (const PartitionId id : gone) neighbours_.applier.delete_partition(id, checkpoint_.through);
   for (const CheckpointPartition& record : checkpoint_.partitions) {
     if (group_.partitions.find(record.identity.id) == nullptr)
-      neighbours_.machine.create_partition(record.identity);
+      neighbours_.applier.create_partition(record.identity);
     store::PartitionLog& log = group_.partitions.find(record.identity.id)->log();
     const Offset first =
         record.state.segments.empty() ? record.state.next_offset : record.state.segments.front().base_offset;
@@ -357,9 +357,8 @@ void SnapshotFetch::on_ids_written(Errc code) {
 // Adopts the checkpoint's state once all records are in the files.
 void SnapshotFetch::finish_records() {
   phase_ = Phase::checkpoint;
-  neighbours_.machine.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
-  if (Status status = group_.context.listener.load_metadata(group_.context.options.id, checkpoint_.metadata);
-      !status)
+  neighbours_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
+  if (Status status = group_.context.state_machines.load(checkpoint_); !status)
     return give_up("the leader's metadata cannot be decoded");
   for (const CheckpointPartition& record : checkpoint_.partitions) {
     Partition& partition = *group_.partitions.find(record.identity.id);

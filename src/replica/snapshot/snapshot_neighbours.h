@@ -9,10 +9,10 @@ class Checkpointer;
 class Compactor;
 class Peers;
 class Repair;
-class StateMachine;
+class Applier;
 
 struct SnapshotNeighbours {
-  StateMachine& machine;
+  Applier& applier;
   Checkpointer& checkpointer;
   const Compactor& compactor;
   const std::unique_ptr<Repair>& repair;

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "../applier.h"
 #include "../raft_group_state.h"
-#include "../state_machine.h"
 #include "snapshot_fetch.h"
 
 namespace esc::replica {
@@ -75,7 +75,7 @@ void Snapshots::installed() {
 void Snapshots::end(const raft::SnapshotDone& done) {
   fetch_.reset();
   group_.log.snapshot_ended(done);
-  neighbours_.machine.apply_deferred();
+  neighbours_.applier.apply_deferred();
 }
 
 bool Snapshots::holds_state() const {

@@ -66,7 +66,8 @@ void Branches::remember(Index index, WallMs timestamp, const BranchEntry& entry)
   }
   if (!ends_branch) return;
   open_.erase(producer);
-  context_.listener.on_branch_ended(context_.options.id, index, timestamp, producer, entry.verdict);
+  if (TransactionalState* const state = context_.state_machines.transactional())
+    state->end_transaction(index, timestamp, producer, entry.verdict == txn::Verdict::commit);
 }
 
 void Branches::end_in(Partition& partition, std::int64_t producer, txn::Verdict verdict,

@@ -129,6 +129,9 @@ std::optional<wire::ErrorCode> LeaderBranches::branch_status(std::int64_t produc
 
 void LeaderBranches::receive(const txn::Message& message) {
   if (rejection() != Errc::ok || context_.level < txn::kSince) return;
+  // Every message but `joined` may end a branch, whose staged changes must enter the Raft log first.
+  const TransactionalState* const state = context_.state_machines.transactional();
+  if (message.kind != txn::Message::Kind::joined && state != nullptr && state->has_waiting_commands()) return;
   if (message.kind == txn::Message::Kind::end) return on_end(message);
   const Live* const meant = find_open(message.writer.owner.producer);
   if (meant == nullptr || meant->begun != message.branch || !meant->writer.is(message.writer)) return;

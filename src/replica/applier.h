@@ -1,6 +1,6 @@
 // Applies committed Raft log entries in order. Applying a batch makes it visible to consumers. Other entries
 // hold commands. Some commands create or delete partitions. Others update what a partition stores about
-// producers, event ids and transactions. The rest update the broker's state, such as consumer offsets.
+// producers, event ids and transactions. The rest belong to a StateMachine, such as the catalog.
 //
 // A snapshot fetch writes batches directly to the partitions' segment files. Applying entries would write to
 // the same files, so entries that are committed during the fetch are applied after it ends.
@@ -15,9 +15,9 @@ namespace esc::replica {
 
 struct RaftGroupParts;
 
-class StateMachine {
+class Applier {
  public:
-  explicit StateMachine(RaftGroupParts& parts) : parts_(parts) {}
+  explicit Applier(RaftGroupParts& parts) : parts_(parts) {}
 
   // Returns the serial number of the entry that will be committed next. The in-memory buffer of recent
   // entries (FrameRing) assigns these numbers. Unlike Raft indexes, they start over when the process

@@ -1,4 +1,4 @@
-#include "state_machine.h"
+#include "applier.h"
 
 #include <algorithm>
 
@@ -9,7 +9,7 @@
 
 namespace esc::replica {
 
-void StateMachine::advance(Index index) {
+void Applier::advance(Index index) {
   ESC_ASSERT(index >= parts_.commit);
   if (parts_.snapshots.holds_state()) {
     held_commit_ = std::max(held_commit_, index);
@@ -33,18 +33,15 @@ void StateMachine::advance(Index index) {
   parts_.waiters.committed(index);
 }
 
-void StateMachine::apply_deferred() {
+void Applier::apply_deferred() {
   if (held_commit_ > parts_.commit) advance(held_commit_);
   held_commit_ = Index(0);
 }
 
-void StateMachine::apply_change(std::uint64_t serial) {
+void Applier::apply_change(std::uint64_t serial) {
   const EntryRecord& record = parts_.ring.entry(serial);
   const ByteView body(record.body, record.body_bytes);
   const PartitionId partition = record.partition_id;
-  RaftGroupObserver& listener = parts_.context.listener;
-  const RaftGroupId group = parts_.context.options.id;
-  Status known;
   switch (record.kind) {
     case logfmt::EntryKind::batch: commit_batch(serial); return;  // settled when it is in the segment file
     case logfmt::EntryKind::configuration:                        // in force since it was appended
@@ -64,25 +61,26 @@ void StateMachine::apply_change(std::uint64_t serial) {
     }
     case logfmt::EntryKind::partition_create: create_partition(record.index, partition, body); break;
     case logfmt::EntryKind::partition_delete: delete_partition(partition, parts_.commit); break;
+    case logfmt::EntryKind::metadata:
     case logfmt::EntryKind::coordinator:
-      // Replicated state may depend only on the entry's timestamp, never on the local clock.
-      known = listener.on_coordinator(group, record.index, header_of(record).timestamp_ms, body);
-      break;
     case logfmt::EntryKind::transactional_id:
-      known = listener.on_transactional_id(group, record.index, header_of(record).timestamp_ms, body);
-      break;
+      if (parts_.context.state_machines.apply(record.kind, record.index, header_of(record).timestamp_ms,
+                                              body))
+        break;
+      return parts_.context.fail("entry " + std::to_string(record.index.value()) + " of Raft group " +
+                                 std::to_string(parts_.context.options.id.value()) +
+                                 " is a command that this release (" ESC_VERSION
+                                 ") does not support; start the newer release that wrote it");
     case logfmt::EntryKind::branch: commit_branch(record); break;
-    case logfmt::EntryKind::metadata: known = listener.on_metadata(group, record.index, body); break;
     case logfmt::EntryKind::log_start:
       move_log_start(partition, body);
       parts_.checkpointer.records_deleted(record.index);
       break;
   }
-  if (!known) return parts_.context.fail(known.error().message);
   parts_.ring.settle(serial);
 }
 
-void StateMachine::commit_batch(std::uint64_t serial) {
+void Applier::commit_batch(std::uint64_t serial) {
   EntryRecord& record = parts_.ring.entry(serial);
   if (record.settled) return;  // the partition was deleted
   // Fetches wait only on the leader, where record.partition is already set.
@@ -100,7 +98,7 @@ void StateMachine::commit_batch(std::uint64_t serial) {
   parts_.derived_state.branches().notify_stable(*partition, stable);
 }
 
-void StateMachine::commit_branch(const EntryRecord& record) {
+void Applier::commit_branch(const EntryRecord& record) {
   ByteReader reader(ByteView(record.body, record.body_bytes));
   const auto entry = read_fields<BranchEntry>(reader);
   ESC_ASSERT_MSG(reader.at_end(), "a committed transaction branch entry cannot be decoded");
@@ -110,7 +108,7 @@ void StateMachine::commit_branch(const EntryRecord& record) {
 
 // Adds a batch to its partition at commit, when the partition is known to exist. The leader does this at
 // append.
-Status StateMachine::take_offsets(std::uint64_t serial) {
+Status Applier::take_offsets(std::uint64_t serial) {
   const EntryRecord& record = parts_.ring.entry(serial);
   Partition* const partition = parts_.partitions.find(record.partition_id);
   const auto batch = wire::BatchView::parse(ByteView(record.body, record.body_bytes));
@@ -133,7 +131,7 @@ Status StateMachine::take_offsets(std::uint64_t serial) {
                   options.data_directory + " or resynchronize this node from its peers");
 }
 
-void StateMachine::adopt_level(FeatureLevel level, WallMs at_ms) {
+void Applier::adopt_level(FeatureLevel level, WallMs at_ms) {
   RaftGroupContext& context = parts_.context;
   if (level <= context.level) return;
   if (context.level == kFeatureLevelFirst) parts_.upgraded_ms = at_ms;
@@ -142,7 +140,7 @@ void StateMachine::adopt_level(FeatureLevel level, WallMs at_ms) {
   context.logger.info("group_level", {{"group", context.options.id}, {"level", level}});
 }
 
-void StateMachine::create_partition(Index index, PartitionId id, ByteView body) {
+void Applier::create_partition(Index index, PartitionId id, ByteView body) {
   const auto identity = decode_identity(id, body);
   ESC_ASSERT_MSG(identity.has_value(), "a committed partition_create entry cannot be decoded");
   if (!parts_.partitions.highest_id().raise(id, index)) return;
@@ -150,7 +148,7 @@ void StateMachine::create_partition(Index index, PartitionId id, ByteView body) 
   if (parts_.partitions.find(id) == nullptr) create_partition(*identity);
 }
 
-void StateMachine::create_partition(const PartitionIdentity& identity) {
+void Applier::create_partition(const PartitionIdentity& identity) {
   RaftGroupContext& context = parts_.context;
   if (!context.recovering)
     return context.listener.on_partition(context.options.id, parts_.partitions.create(identity));
@@ -159,7 +157,7 @@ void StateMachine::create_partition(const PartitionIdentity& identity) {
   context.listener.on_partition(context.options.id, **partition);
 }
 
-void StateMachine::delete_partition(PartitionId id, Index at) {
+void Applier::delete_partition(PartitionId id, Index at) {
   Partition* const partition = parts_.partitions.find(id);
   if (partition == nullptr) return;
   parts_.checkpointer.state().before_deleting(*partition);
@@ -176,7 +174,7 @@ void StateMachine::delete_partition(PartitionId id, Index at) {
   parts_.partitions.remove(id, at);
 }
 
-void StateMachine::move_log_start(PartitionId id, ByteView body) {
+void Applier::move_log_start(PartitionId id, ByteView body) {
   Partition* const partition = parts_.partitions.find(id);
   const auto start = decode_log_start(body);
   if (partition == nullptr || !start) return;
@@ -188,7 +186,7 @@ void StateMachine::move_log_start(PartitionId id, ByteView body) {
 }
 
 // Uses the high watermark because, unlike the end of the files, it is the same on every member at this entry.
-void StateMachine::set_rolling(PartitionId id, ByteView body) {
+void Applier::set_rolling(PartitionId id, ByteView body) {
   Partition* const partition = parts_.partitions.find(id);
   const auto rules = decode_rolling(body);
   if (partition != nullptr && rules) partition->set_rolling(partition->high_watermark(), *rules);

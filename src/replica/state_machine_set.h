@@ -1,0 +1,40 @@
+// Passes entries, checkpoints and leadership changes to the state machines of one replica.
+//
+// Threading: the Raft group's CPU core.
+#pragma once
+
+#include <vector>
+
+#include "esc/replica/state_machine.h"
+#include "log/checkpoint_format.h"
+
+namespace esc::replica {
+
+class StateMachineSet {
+ public:
+  explicit StateMachineSet(ReplicatedState state);
+
+  // Returns false if no state machine supports the command.
+  [[nodiscard]] bool apply(logfmt::EntryKind kind, Index index, WallMs timestamp, ByteView command) const;
+
+  void begin_saving(StateRecords& out, bool everything) const;
+  [[nodiscard]] bool save_some() const;
+  // Returns Checkpoint::metadata, for a checkpoint below feature level 4.
+  [[nodiscard]] std::vector<std::byte> save_metadata() const;
+  // Fails without a change if the checkpoint has a section that no state machine owns.
+  [[nodiscard]] Status load(const Checkpoint& checkpoint) const;
+
+  void leadership_gained(CommandLog& log) const;
+  void leadership_lost() const;
+
+  // Returns null if the Raft group has no such state.
+  [[nodiscard]] TransactionalState* transactional() const { return state_.transactional; }
+
+ private:
+  [[nodiscard]] StateMachine* owner_of(StateTable table) const;
+  [[nodiscard]] Status load(const StateSections& sections) const;
+
+  ReplicatedState state_;
+};
+
+}  // namespace esc::replica
