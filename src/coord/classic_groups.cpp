@@ -15,6 +15,13 @@ ConsumerGroupView ClassicGroup::view() const {
   return view;
 }
 
+Nanos ClassicGroup::earliest_deadline() const {
+  Nanos earliest = std::min(join_deadline, sync_deadline);
+  for (const auto& [name, deadline] : pending) earliest = std::min(earliest, deadline);
+  for (const auto& [name, member] : members) earliest = std::min(earliest, member.deadline);
+  return earliest;
+}
+
 ErrorCode ClassicGroup::check_member(std::string_view member,
                                      const std::optional<std::string_view>& instance) const {
   if (instance) {
@@ -92,11 +99,6 @@ void ClassicGroups::adopt(std::string_view id, std::int32_t generation, const st
 void ClassicGroups::settle(ClassicGroup& group) {
   if (group.phase == Phase::empty && group.members.empty() && group.pending.empty() && group.in_flight == 0)
     return ledger_.deactivate(group);
-  // While a check is scheduled, it covers the deadlines of the members.
-  if (group.due == kNever) {
-    for (const auto& [id, deadline] : group.pending) ledger_.arm(group, deadline);
-    for (const auto& [id, member] : group.members) ledger_.arm(group, member.deadline);
-  }
   ledger_.arm(group, std::min(group.join_deadline, group.sync_deadline));
 }
 

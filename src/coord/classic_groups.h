@@ -36,6 +36,7 @@ struct ClassicGroup final : ActiveGroup {
   [[nodiscard]] GroupSummary summary() const override { return {id, protocol_type, phase}; }
   [[nodiscard]] ConsumerGroupView view() const override;
   [[nodiscard]] std::size_t member_count() const override { return members.size(); }
+  [[nodiscard]] Nanos earliest_deadline() const override;
   // Validates the member id and the instance id of a request.
   [[nodiscard]] wire::ErrorCode check_member(std::string_view member,
                                              const std::optional<std::string_view>& instance) const;
@@ -76,7 +77,7 @@ class ClassicGroups {
   ClassicGroup& restore(std::string_view id, const StoredGroup& stored);
   // Replaces an active KIP-848 group with a classic one that has these members, and starts a rebalance.
   void adopt(std::string_view id, std::int32_t generation, const std::vector<Member>& members);
-  // Schedules the group's next deadline. If the group has no members, joins or uncommitted proposals,
+  // Schedules the timeout of a rebalance. If the group has no members, joins or uncommitted proposals,
   // destroys the group instead.
   void settle(ClassicGroup& group);
   // Handles a committed or rejected command of kind `generation` or `static_join`. `group` is null if the

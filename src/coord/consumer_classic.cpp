@@ -73,7 +73,8 @@ bool ConsumerGroups::join(ConsumerGroup& group, const Joining& joining) {
     return reject(code, id);
   if (request_bytes(request) > options_.command_bytes_max / 4)
     return reject(ErrorCode::group_max_size_reached, id);
-  const bool fits = request.protocol_type == kConsumerType && shares_protocol(group, request);
+  const bool fits = request.protocol_type == kConsumerType && request.protocols.size() <= kProtocolsMax &&
+                    shares_protocol(group, request);
   const auto subscription = fits ? read_subscription(request.protocols[0].metadata, topics_) : std::nullopt;
   if (!subscription) return reject(ErrorCode::inconsistent_group_protocol, id);
   if (!group.may_assign(topics_)) return reject(ErrorCode::coordinator_load_in_progress, id);

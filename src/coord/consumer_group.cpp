@@ -236,6 +236,13 @@ Phase ConsumerGroup::phase() const {
   return all ? Phase::stable : Phase::reconciling;
 }
 
+Nanos ConsumerGroup::earliest_deadline() const {
+  Nanos earliest = kNever;
+  for (const auto& [name, member] : members)
+    earliest = std::min({earliest, member.session_until, member.act_until});
+  return earliest;
+}
+
 GroupSummary ConsumerGroup::summary() const {
   return {id, std::string(kConsumerType), phase(), true};
 }

@@ -99,6 +99,7 @@ class ConsumerGroup final : public ActiveGroup {
   [[nodiscard]] GroupSummary summary() const override;
   [[nodiscard]] ConsumerGroupView view() const override;
   [[nodiscard]] std::size_t member_count() const override { return members.size(); }
+  [[nodiscard]] Nanos earliest_deadline() const override;
   [[nodiscard]] std::string_view assignor() const;
   [[nodiscard]] bool reads(std::string_view topic) const;
   [[nodiscard]] bool all_classic() const;

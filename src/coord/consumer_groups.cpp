@@ -239,12 +239,7 @@ std::expected<ConsumerGroup*, Rejection> ConsumerGroups::open(std::string_view i
 }
 
 void ConsumerGroups::settle(ConsumerGroup& group) {
-  if (group.members.empty() && group.in_flight == 0) {
-    ledger_.deactivate(group);
-  } else if (group.due == kNever) {
-    for (const auto& [id, member] : group.members)
-      ledger_.arm(group, std::min(member.session_until, member.act_until));
-  }
+  if (group.members.empty() && group.in_flight == 0) ledger_.deactivate(group);
 }
 
 void ConsumerGroups::store(const ConsumerGroup& group, const std::vector<const ConsumerMember*>& changed,

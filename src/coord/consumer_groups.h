@@ -34,8 +34,7 @@ class ConsumerGroups {
   ConsumerGroup& restore(std::string_view id, const StoredGroup& stored);
   // Resets the group to the replicated state, after the Raft log has rejected a change.
   void revert(std::string_view id);
-  // Schedules the group's next deadline. If the group has neither members nor uncommitted proposals, destroys
-  // the group instead.
+  // Destroys the group if it has neither members nor uncommitted proposals.
   void settle(ConsumerGroup& group);
   void consumer_heartbeat(Token token, const wire::ConsumerGroupHeartbeatRequest& request,
                           const JoinContext& context);

@@ -266,12 +266,15 @@ GroupCounts Coordinator::count() const {
 void Coordinator::tick(WallMs wall_ms) {
   if (!leading_) return;
   while (ActiveGroup* const group = parts_->ledger.take_due()) {
+    const std::string id = group->id;  // the check may destroy or replace the group
     if (auto* const classic = group_as<ClassicGroup>(group)) {
       parts_->classic.check_deadlines(*classic);
       parts_->classic.settle(*classic);
     } else {
       parts_->consumers.check_deadlines(*group_as<ConsumerGroup>(group));
     }
+    if (ActiveGroup* const kept = parts_->ledger.active(id))
+      parts_->ledger.arm(*kept, kept->earliest_deadline());
   }
   parts_->offsets.expire(wall_ms);
 }

@@ -1,5 +1,6 @@
 // Handles JoinGroup and the join phase of a classic rebalance.
 #include <algorithm>
+#include <set>
 
 #include "classic_groups.h"
 
@@ -8,8 +9,6 @@ namespace esc::coord {
 using wire::ErrorCode;
 
 namespace {
-
-constexpr std::size_t kProtocolsMax = 64;
 
 std::uint64_t join_bytes(const Member& member) {
   std::uint64_t bytes = 64 + member.id.size() + member.client_id.size();
@@ -278,9 +277,11 @@ void ClassicGroups::become_empty(ClassicGroup& group) {
 
 // Returns the protocol that most members prefer among those that all members support.
 std::string ClassicGroups::choose_protocol(const ClassicGroup& group) {
-  std::map<std::string, std::size_t> known;
+  std::map<std::string_view, std::size_t> known;
   for (const auto& [id, member] : group.members) {
-    for (const Protocol& protocol : member.protocols) ++known[protocol.name];
+    std::set<std::string_view> listed;  // a member may list a protocol twice
+    for (const Protocol& protocol : member.protocols)
+      if (listed.insert(protocol.name).second) ++known[protocol.name];
   }
   std::map<std::string, std::size_t> votes;
   for (const auto& [id, member] : group.members) {

@@ -11,6 +11,7 @@
 namespace esc::coord {
 
 inline constexpr std::size_t kGroupIdBytesMax = 1024;
+inline constexpr std::size_t kProtocolsMax = 64;  // per member; matching them takes quadratic time
 
 struct Joining {
   Token token = 0;

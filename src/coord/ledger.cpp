@@ -1,5 +1,7 @@
 #include "ledger.h"
 
+#include <algorithm>
+
 namespace esc::coord {
 
 using wire::ErrorCode;
@@ -37,6 +39,7 @@ bool Ledger::rejects_new_group(std::string_view id) {
 // --- Timers ---
 
 void Ledger::arm(ActiveGroup& group, Nanos deadline) {
+  deadline = std::max(deadline, now_ + 1);
   if (deadline >= group.due) return;
   disarm(group);
   group.due = deadline;

@@ -31,6 +31,8 @@ struct ActiveGroup {
   [[nodiscard]] virtual GroupSummary summary() const = 0;
   [[nodiscard]] virtual ConsumerGroupView view() const = 0;
   [[nodiscard]] virtual std::size_t member_count() const = 0;
+  // Returns the earliest timeout of the group and its members, or kNever.
+  [[nodiscard]] virtual Nanos earliest_deadline() const = 0;
 
   const Type type;
   const std::string id;
@@ -90,9 +92,11 @@ class Ledger {
   [[nodiscard]] Nanos deadline_in(std::int32_t timeout_ms) const {
     return now_ + Nanos{timeout_ms} * kMillisecond;
   }
-  // Schedules a check of the group no later than `deadline`. That check must schedule the next one.
+  // Schedules a check of the group no later than `deadline`. A deadline that has passed is checked when the
+  // time next advances, so that a timeout of 0 cannot repeat forever.
   void arm(ActiveGroup& group, Nanos deadline);
-  // Returns a group whose check is due and cancels its timer, or returns null.
+  // Returns a group whose check is due and cancels its timer, or returns null. After the check, the caller
+  // must arm the earliest deadline.
   [[nodiscard]] ActiveGroup* take_due();
   [[nodiscard]] Nanos next_deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
 

@@ -80,6 +80,16 @@ TEST(Join, the_protocol_is_what_most_members_like_best_of_what_all_know) {
   EXPECT_EQ(world.answer(first).protocol_name, "sticky");
 }
 
+TEST(Join, a_protocol_that_a_member_lists_twice_counts_once) {
+  World world;
+  const JoinOptions twice{.protocols = {{"own", ""}, {"own", ""}, {"range", ""}}};
+  const Token alone = world.join_new("g", twice);
+  EXPECT_EQ(world.answer(alone).protocol_name, "own");
+  const Token second = world.join_new("g");
+  (void)world.join("g", {.member = world.answer(alone).member_id, .protocols = twice.protocols});
+  EXPECT_EQ(world.answer(second).protocol_name, "range");
+}
+
 TEST(Join, a_full_group_takes_nobody_else) {
   World world({.initial_rebalance_delay = 0, .group_members_max = 2});
   world.stable_group("g", 2);
@@ -155,6 +165,43 @@ TEST(Rebalance, who_does_not_come_back_in_time_is_out) {
   EXPECT_EQ(world.answer(third).generation, 2);
   EXPECT_EQ(world.heartbeat("g", ids[1], 1), ErrorCode::unknown_member_id);
   EXPECT_EQ(world.coordinator.describe("g").members.size(), 2U);
+}
+
+TEST(Rebalance, a_member_that_waits_does_not_extend_the_session_of_a_dead_one) {
+  World world;
+  const auto ids = world.stable_group("g", 2);
+  const Token waiting = world.join("g", {.member = ids[0]});
+  world.pass(2 * kSecond);
+  EXPECT_EQ(world.heartbeat("g", ids[1], 1), ErrorCode::rebalance_in_progress);
+  world.pass(Nanos{kSessionMs} * kMillisecond - 1);
+  EXPECT_FALSE(world.answered(waiting));
+  world.pass(1);
+  ASSERT_EQ(world.code(waiting), ErrorCode::none);
+  EXPECT_EQ(world.answer(waiting).members.size(), 1U);
+}
+
+TEST(Rebalance, a_member_that_waits_does_not_extend_the_timeout_of_an_unused_id) {
+  World world;
+  const auto ids = world.stable_group("g", 1);
+  (void)world.new_id("g", {.session_ms = kSessionMs + 2'000});
+  const Token waiting = world.join("g", {.member = ids[0]});
+  world.pass(Nanos{kSessionMs + 2'000} * kMillisecond);
+  EXPECT_EQ(world.code(waiting), ErrorCode::none);
+}
+
+TEST(Rebalance, an_absent_static_member_with_a_timeout_of_0_stays_until_its_session_ends) {
+  World world;
+  const std::string other = world.stable_group("g", 1)[0];
+  const Token joined = world.join("g", {.instance = "i", .rebalance_ms = 0});
+  (void)world.join("g", {.member = other});
+  (void)world.sync("g", other, 2);
+  (void)world.sync("g", world.answer(joined).member_id, 2, {}, "i");
+  ASSERT_EQ(world.leave("g", other), ErrorCode::none);
+  world.pass(100);
+  EXPECT_EQ(world.coordinator.describe("g").members.size(), 1U);
+  world.now += Nanos{kSessionMs} * kMillisecond;
+  world.pass(1);
+  EXPECT_EQ(world.phase("g"), Phase::empty);
 }
 
 TEST(Rebalance, who_does_not_sync_in_time_is_out) {

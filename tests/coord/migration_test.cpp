@@ -141,6 +141,18 @@ TEST_F(Migration, a_group_whose_members_are_no_consumers_stays_as_it_is) {
   }
 }
 
+TEST_F(Migration, a_classic_member_lists_at_most_64_protocols_in_both_group_types) {
+  Consumer young{.id = "young"};
+  ASSERT_EQ(world.beat(young), ErrorCode::none);
+  for (const char* group : {"g", "classic"}) {
+    JoinOptions options{.version = 3, .protocols = {}};
+    options.protocols.assign(65, {"range", subscription("orders", {})});
+    EXPECT_EQ(world.code(world.join(group, options)), ErrorCode::inconsistent_group_protocol);
+    options.protocols.pop_back();
+    EXPECT_EQ(world.code(world.join(group, options)), ErrorCode::none);
+  }
+}
+
 TEST_F(Migration, user_data_of_a_custom_assignor_prevents_the_conversion) {
   const auto convert = [](const char* assignor, const std::string& assigned) {
     MixedWorld own;
