@@ -73,6 +73,24 @@ TEST(ConsumerGroup, a_member_that_leaves_makes_room_at_once) {
   EXPECT_EQ(world.coordinator.next_deadline(), kNever);
 }
 
+TEST(ConsumerGroup, a_change_that_the_log_rejects_is_reverted) {
+  ConsumerWorld world;
+  Consumer a{.id = "a"};
+  Consumer b{.id = "b"};
+  world.too_large = true;
+  EXPECT_EQ(world.beat(a), ErrorCode::coordinator_load_in_progress);
+  EXPECT_EQ(world.phase("g"), Phase::dead);
+  world.too_large = false;
+  world.calm({&a});
+  world.too_large = true;
+  EXPECT_EQ(world.beat(b), ErrorCode::coordinator_load_in_progress);
+  EXPECT_EQ(world.code(world.commit("g", a.epoch, "a", {{0, 1}})), ErrorCode::invalid_commit_offset_size);
+  EXPECT_EQ(world.coordinator.describe("g").consumers.size(), 1U);
+  world.too_large = false;
+  world.calm({&a, &b});
+  EXPECT_EQ(b.owned.size(), 2U);
+}
+
 TEST(ConsumerGroup, a_member_that_is_silent_for_its_session_is_out) {
   ConsumerWorld world;
   Consumer a{.id = "a"};

@@ -44,6 +44,10 @@ struct World {
   // --- the log ---
   void pump() {
     while (const auto* command = coordinator.proposal()) {
+      if (too_large) {
+        coordinator.rejected();
+        continue;
+      }
       log.push_back(*command);
       times.push_back(wall_ms);
       coordinator.proposed(Index(log.size()));
@@ -221,7 +225,8 @@ struct World {
   std::vector<std::vector<std::byte>> log;
   std::vector<WallMs> times;
   std::size_t committed = 0;
-  bool held = false;  // commits wait
+  bool too_large = false;  // the Raft log rejects every command
+  bool held = false;       // commits wait
   std::map<Token, Response> answers;
   Nanos now = kSecond;
   WallMs wall_ms = 1'700'000'000'000;
