@@ -56,13 +56,6 @@ ClassicGroup* ClassicGroups::find(std::string_view id) {
   return stored == nullptr ? nullptr : &restore(id, *stored);
 }
 
-ClassicGroup& ClassicGroups::activate(std::string_view id) {
-  auto created = std::make_unique<ClassicGroup>(id);
-  ClassicGroup& group = *created;
-  ledger_.activate(std::move(created));
-  return group;
-}
-
 void ClassicGroups::restore_member(ClassicGroup& group, const Member& member) {
   ClassicMember& restored = group.members[member.id];
   static_cast<Member&>(restored) = member;
@@ -71,7 +64,7 @@ void ClassicGroups::restore_member(ClassicGroup& group, const Member& member) {
 }
 
 ClassicGroup& ClassicGroups::restore(std::string_view id, const StoredGroup& stored) {
-  ClassicGroup& group = activate(id);
+  auto& group = ledger_.activate<ClassicGroup>(id);
   group.phase = stored.members.empty() ? Phase::empty : Phase::stable;
   group.generation = stored.generation;
   group.protocol_type = stored.protocol_type;
@@ -82,7 +75,7 @@ ClassicGroup& ClassicGroups::restore(std::string_view id, const StoredGroup& sto
 }
 
 void ClassicGroups::adopt(std::string_view id, std::int32_t generation, const std::vector<Member>& members) {
-  ClassicGroup& group = activate(id);
+  auto& group = ledger_.activate<ClassicGroup>(id);
   group.generation = generation;
   group.protocol_type = kConsumerType;
   for (const Member& member : members) restore_member(group, member);

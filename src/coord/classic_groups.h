@@ -99,7 +99,6 @@ class ClassicGroups {
 
  private:
   // classic_groups.cpp
-  ClassicGroup& activate(std::string_view id);
   void restore_member(ClassicGroup& group, const Member& member);
   void finish_static_join(const ClassicGroup* group, const Completion& completion, wire::ErrorCode code);
 

@@ -194,14 +194,8 @@ void ConsumerGroups::follow_topics(ConsumerGroup& group) {
 
 // --- Consumer groups ---
 
-ConsumerGroup& ConsumerGroups::activate(std::unique_ptr<ConsumerGroup> created) {
-  ConsumerGroup& group = *created;
-  ledger_.activate(std::move(created));
-  return group;
-}
-
 ConsumerGroup& ConsumerGroups::restore(std::string_view id, const StoredGroup& stored) {
-  ConsumerGroup& group = activate(std::make_unique<ConsumerGroup>(id, stored, topics_));
+  auto& group = ledger_.activate<ConsumerGroup>(id, stored, topics_);
   for (auto& [name, member] : group.members) {
     begin_session(group, member);
     if (!member.revoking.empty()) expect_action(group, member);
@@ -214,7 +208,7 @@ void ConsumerGroups::revert(std::string_view id) {
   if (const StoredGroup* const stored = ledger_.state().find(id)) {
     restore(id, *stored);
   } else {
-    activate(std::make_unique<ConsumerGroup>(id, 0));
+    ledger_.activate<ConsumerGroup>(id, 0);
   }
 }
 
@@ -235,7 +229,7 @@ std::expected<ConsumerGroup*, Rejection> ConsumerGroups::open(std::string_view i
     return std::unexpected(Rejection{
         ErrorCode::group_max_size_reached,
         "the coordinator has reached its limit for consumer groups; delete unused consumer groups"});
-  return &activate(std::make_unique<ConsumerGroup>(id, classic == nullptr ? 0 : classic->generation));
+  return &ledger_.activate<ConsumerGroup>(id, classic == nullptr ? 0 : classic->generation);
 }
 
 void ConsumerGroups::settle(ConsumerGroup& group) {

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <expected>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -56,7 +55,6 @@ class ConsumerGroups {
 
  private:
   // consumer_groups.cpp
-  ConsumerGroup& activate(std::unique_ptr<ConsumerGroup> created);
   // Returns the group. For a joining member, creates the group or converts a classic one if needed.
   [[nodiscard]] std::expected<ConsumerGroup*, Rejection> open(std::string_view id, bool joins);
   [[nodiscard]] Rejection check_heartbeat(const wire::ConsumerGroupHeartbeatRequest& request,

@@ -76,7 +76,7 @@ void ClassicGroups::join(const Joining& joining) {
   }
   if (group == nullptr && ledger_.rejects_new_group(request.group_id))
     return ledger_.respond(joining.token, ErrorCode::group_max_size_reached, request.member_id);
-  if (group == nullptr) group = &activate(request.group_id);
+  if (group == nullptr) group = &ledger_.activate<ClassicGroup>(request.group_id);
   if (request.member_id.empty()) {
     join_new(*group, joining);
   } else {

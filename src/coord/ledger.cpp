@@ -13,13 +13,14 @@ ActiveGroup* Ledger::active(std::string_view id) const {
   return found == active_.end() ? nullptr : found->second.get();
 }
 
-void Ledger::activate(std::unique_ptr<ActiveGroup> group) {
+ActiveGroup& Ledger::insert(std::unique_ptr<ActiveGroup> group) {
   std::unique_ptr<ActiveGroup>& slot = active_[group->id];
   if (slot != nullptr) {
     disarm(*slot);
     group->in_flight = slot->in_flight;
   }
   slot = std::move(group);
+  return *slot;
 }
 
 void Ledger::deactivate(ActiveGroup& group) {

@@ -78,8 +78,11 @@ class Ledger {
 
   [[nodiscard]] const ActiveGroups& active_groups() const { return active_; }
   [[nodiscard]] ActiveGroup* active(std::string_view id) const;
-  // Adds the group. If it replaces a group with the same id, it inherits that group's uncommitted proposals.
-  void activate(std::unique_ptr<ActiveGroup> group);
+  // Creates a group. If it replaces a group with the same id, it inherits that group's uncommitted proposals.
+  template <class Group>
+  Group& activate(std::string_view id, const auto&... arguments) {
+    return static_cast<Group&>(insert(std::make_unique<Group>(id, arguments...)));
+  }
   // Destroys the group.
   void deactivate(ActiveGroup& group);
   // Returns true, and counts a rejection, if a limit prevents creating another group.
@@ -116,6 +119,7 @@ class Ledger {
   void lose_leadership();
 
  private:
+  ActiveGroup& insert(std::unique_ptr<ActiveGroup> group);
   void disarm(ActiveGroup& group);
 
   Options options_;
