@@ -24,11 +24,7 @@ Nanos ClassicGroup::earliest_deadline() const {
 
 ErrorCode ClassicGroup::check_member(std::string_view member,
                                      const std::optional<std::string_view>& instance) const {
-  if (instance) {
-    const auto known = instances.find(*instance);
-    if (known == instances.end()) return ErrorCode::unknown_member_id;
-    if (known->second != member) return ErrorCode::fenced_instance_id;
-  }
+  if (const ErrorCode code = check_instance(member, instance); code != ErrorCode::none) return code;
   return members.contains(member) ? ErrorCode::none : ErrorCode::unknown_member_id;
 }
 

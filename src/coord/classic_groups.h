@@ -50,7 +50,6 @@ struct ClassicGroup final : ActiveGroup {
   std::string protocol_name;
   std::string leader;
   std::map<std::string, ClassicMember, std::less<>> members;
-  std::map<std::string, std::string, std::less<>> instances;  // instance id -> member id
   // Maps each member id that was issued to a new client to the deadline by which the client must join with
   // that id (KIP-394).
   std::map<std::string, Nanos, std::less<>> pending;

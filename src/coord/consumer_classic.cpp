@@ -29,11 +29,7 @@ bool shares_protocol(const ConsumerGroup& group, const wire::JoinGroupRequest& r
 
 ErrorCode check_classic(const ConsumerGroup& group, std::string_view id,
                         const std::optional<std::string_view>& instance, std::int32_t generation) {
-  if (instance) {
-    const auto known = group.instances.find(*instance);
-    if (known == group.instances.end()) return ErrorCode::unknown_member_id;
-    if (known->second != id) return ErrorCode::fenced_instance_id;
-  }
+  if (const ErrorCode code = group.check_instance(id, instance); code != ErrorCode::none) return code;
   const auto member = group.members.find(id);
   if (member == group.members.end() || !member->second.classic()) return ErrorCode::unknown_member_id;
   return member->second.epoch == generation ? ErrorCode::none : ErrorCode::illegal_generation;

@@ -70,7 +70,6 @@ class ConsumerGroup final : public ActiveGroup {
   std::int32_t assigned_epoch = 0;
   std::uint64_t known_at = 0;  // the Topics::version() on which the targets are based
   std::map<std::string, LiveConsumer, std::less<>> members;
-  std::map<std::string, std::string, std::less<>> instances;  // instance id -> member id
 
   // Adds a member, initially without a subscription.
   LiveConsumer& add(ConsumerMember member);

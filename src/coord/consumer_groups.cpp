@@ -43,12 +43,9 @@ Partitions read_owned(const HeartbeatRequest& request) {
 
 // Validates the request's member id, instance id and member epoch.
 Rejection check_identity(const ConsumerGroup& group, const HeartbeatRequest& request) {
-  if (request.instance_id) {
-    const auto known = group.instances.find(*request.instance_id);
-    if (known == group.instances.end()) return {ErrorCode::unknown_member_id, "the instance id is unknown"};
-    if (known->second != request.member_id)
-      return {ErrorCode::fenced_instance_id, "another member has taken over the instance id"};
-  }
+  const ErrorCode code = group.check_instance(request.member_id, request.instance_id);
+  if (code == ErrorCode::unknown_member_id) return {code, "the instance id is unknown"};
+  if (code != ErrorCode::none) return {code, "another member has taken over the instance id"};
   const auto found = group.members.find(request.member_id);
   if (found == group.members.end()) return {ErrorCode::unknown_member_id, "the group has no such member"};
   const LiveConsumer& member = found->second;

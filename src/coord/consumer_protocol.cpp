@@ -138,7 +138,7 @@ Partitions assigned_partitions(const StoredGroup& group, const Topics& topics) {
     all.insert(member.assigned.begin(), member.assigned.end());
     all.insert(member.revoking.begin(), member.revoking.end());
   }
-  if (group.protocol_type == "consumer") {
+  if (group.protocol_type == kConsumerType) {
     for (const auto& [id, member] : group.members) {
       const Partitions own = read_assignment(member.assignment, topics);
       all.insert(own.begin(), own.end());

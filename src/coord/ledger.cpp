@@ -8,6 +8,14 @@ using wire::ErrorCode;
 
 // --- Active groups ---
 
+ErrorCode ActiveGroup::check_instance(std::string_view member,
+                                      const std::optional<std::string_view>& instance) const {
+  if (!instance) return ErrorCode::none;
+  const auto known = instances.find(*instance);
+  if (known == instances.end()) return ErrorCode::unknown_member_id;
+  return known->second == member ? ErrorCode::none : ErrorCode::fenced_instance_id;
+}
+
 ActiveGroup* Ledger::active(std::string_view id) const {
   const auto found = active_.find(id);
   return found == active_.end() ? nullptr : found->second.get();

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -33,9 +34,13 @@ struct ActiveGroup {
   [[nodiscard]] virtual std::size_t member_count() const = 0;
   // Returns the earliest timeout of the group and its members, or kNever.
   [[nodiscard]] virtual Nanos earliest_deadline() const = 0;
+  // Returns an error if the request has an instance id that is unknown or belongs to another member.
+  [[nodiscard]] wire::ErrorCode check_instance(std::string_view member,
+                                               const std::optional<std::string_view>& instance) const;
 
   const Type type;
   const std::string id;
+  std::map<std::string, std::string, std::less<>> instances;  // instance id -> member id
   // The time of the next check of the group's timeouts. It is never later than the earliest of them.
   Nanos due = kNever;
   std::uint32_t in_flight = 0;  // number of uncommitted proposals

@@ -80,11 +80,8 @@ ErrorCode Offsets::check_commit(const ClassicGroup* group, const CommitRequest& 
 // Validates an offset commit in a KIP-848 group.
 ErrorCode Offsets::check_commit(ConsumerGroup& group, const CommitRequest& request) {
   if (request.generation < 0 && group.members.empty()) return ErrorCode::none;
-  if (request.instance) {
-    const auto known = group.instances.find(*request.instance);
-    if (known == group.instances.end()) return ErrorCode::unknown_member_id;
-    if (known->second != request.member) return ErrorCode::fenced_instance_id;
-  }
+  if (const ErrorCode code = group.check_instance(request.member, request.instance); code != ErrorCode::none)
+    return code;
   const auto found = group.members.find(request.member);
   if (found == group.members.end()) return ErrorCode::unknown_member_id;
   LiveConsumer& member = found->second;

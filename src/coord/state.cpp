@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "command.h"
+#include "consumer_protocol.h"
 #include "esc/base/log_time.h"
 
 namespace esc::coord {
@@ -205,7 +206,7 @@ void State::change_consumers(Decoded& command, std::int64_t now_ms) {
     group = {};
     group.topics = std::move(topics);
     group.assigned_here = true;
-    group.protocol_type = "consumer";
+    group.protocol_type = kConsumerType;
     bytes_ += group_bytes(at->first, group);
   }
   for (const std::string& id : command.gone) {
