@@ -12,6 +12,7 @@
 #include "esc/auth/user_group.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/setting_aliases.h"
+#include "esc/base/text.h"
 #include "esc/host/descriptors.h"
 #include "esc/logfmt/frame.h"
 #include "esc/store/resources.h"
@@ -153,6 +154,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   const TuningConfig& tuning = config.tuning;
   broker::BrokerOptions broker;
   broker.node = config.node.id;
+  broker.rack = utf8(config.node.rack);
   broker.cluster_id = identity.cluster_id;
   for (const ClusterNode& node : config.cluster.nodes) {
     broker.nodes.push_back({.node = node.id,
@@ -191,6 +193,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   broker.latency_budget = config.node.latency_budget_us * kMicrosecond;
   broker.connection_idle = tuning.limits.connection_idle_ms * kMillisecond;
   broker.fetch_session_bytes = tuning.limits.fetch_session_bytes;
+  broker.copy_bytes_per_second = tuning.copy.bytes_per_second;
   broker.topics_max = tuning.limits.topics_max;
   broker.partitions_max = tuning.limits.partitions_max;
   broker.request_pool_bytes = tuning.memory.request_bytes;

@@ -7,7 +7,7 @@ module_sources = files(
   'cluster/limit_survey.cpp', 'cluster/node_liveness.cpp', 'cluster/node_watch.cpp', 'cluster/quorum_status.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
   'produce/produce_queue.cpp', 'produce/produce_round.cpp', 'produce/produce_stream.cpp',
   'produce/producer_ids.cpp', 'produce/record_reader.cpp',
-  'fetch/failed_read.cpp', 'fetch/fetch_call.cpp', 'fetch/fetch_session.cpp', 'fetch/fetch_wait.cpp',
+  'fetch/client_rack.cpp', 'fetch/failed_read.cpp', 'fetch/fetch_call.cpp', 'fetch/fetch_session.cpp', 'fetch/fetch_wait.cpp',
   'groups/coordinators.cpp', 'groups/forwarded_reads.cpp', 'groups/group_metrics.cpp', 'groups/lag_metrics.cpp', 'groups/lag_survey.cpp',
   'transactions/transaction_router.cpp', 'transactions/transactions.cpp',
   'admin/address_reporter.cpp', 'admin/admin_audit.cpp', 'admin/admin_relay.cpp', 'admin/audit_topic.cpp', 'admin/authorization_watch.cpp',

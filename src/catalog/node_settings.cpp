@@ -89,6 +89,14 @@ constexpr std::array kNodeKeys = {
            .documentation = "Time inside the node that 99 % of all its produce requests should not exceed; "
                             "it is only monitored, and 0 means no budget"},
           [](NodeOptions& options) -> auto& { return options.latency_budget; }),
+    field({.name = "tuning.copy.bytes_per_second",
+           .file_key = "tuning.copy.bytes_per_second",
+           .type = ConfigType::int64,
+           .min = kMiB,
+           .max = 1024 * kGiB,
+           .documentation =
+               "Rate at which the node copies a replica to another node, on top of the write rate"},
+          [](NodeOptions& options) -> auto& { return options.copy_bytes_per_second; }),
     field({.name = "tuning.limits.partitions_max",
            .file_key = "tuning.limits.partitions_max",
            .min = 1,
@@ -112,6 +120,7 @@ struct Elsewhere {
 constexpr std::array kElsewhere = {
     Elsewhere{"advertised.listeners", "kafka.advertise"},
     Elsewhere{"broker.id", "node.id"},
+    Elsewhere{"broker.rack", "node.rack"},
     Elsewhere{"controller.quorum.voters", "cluster.nodes"},
     Elsewhere{"group.consumer.heartbeat.interval.ms", "tuning.consumer_groups.heartbeat_interval_ms"},
     Elsewhere{"group.consumer.session.timeout.ms", "tuning.consumer_groups.session_timeout_ms"},

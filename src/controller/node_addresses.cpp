@@ -71,7 +71,9 @@ std::vector<NodeAddresses::Rejected> NodeAddresses::settle(NodeList& nodes, Feat
   const std::vector<NodeRecord> before = nodes.nodes;
   for (NodeRecord& record : nodes.nodes) {
     const NodeRecord* const home = find(record.node);
-    if (home != nullptr && here(record.node)) move(record, *home);
+    if (home == nullptr || !here(record.node)) continue;
+    move(record, *home);
+    if (!home->rack.empty()) record.rack = home->rack;  // otherwise, it may come from `esctl node add`
   }
   // Repeat until stable, because a rejected node keeps its old address, which can cause a new conflict.
   std::vector<Rejected> rejected;

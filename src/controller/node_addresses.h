@@ -1,6 +1,6 @@
-// Propagates changes of node addresses. Each node's configuration file defines its own addresses. The node
+// Propagates changes of node addresses and racks. Each node's configuration file defines its own. The node
 // reports them to the leader of Raft group 0, which updates the replicated node list. Other nodes and clients
-// learn the addresses from that list.
+// learn them from that list.
 //
 //   configuration file -> kServiceHome -> settle() on the leader -> NodeAdmin proposes the node list
 //
@@ -37,8 +37,9 @@ class NodeAddresses {
     NodeId node;
     std::string why;
   };
-  // Writes the reported addresses into `nodes` and returns the rejected changes. The callback `here` must
-  // return true if the given node is running and connected. Only the reports of such nodes are applied.
+  // Writes the reported addresses and racks into `nodes` and returns the rejected changes. The callback
+  // `here` must return true if the given node is running and connected. Only the reports of such nodes are
+  // applied.
   [[nodiscard]] std::vector<Rejected> settle(NodeList& nodes, FeatureLevel level,
                                              const std::function<bool(NodeId)>& here) const;
 

@@ -85,7 +85,7 @@ std::string NodeAdmin::reject_add(const NodeList& nodes, const NodeRecord& added
   if (nodes.find(added.node) != nullptr)
     return name_of(added.node) +
            " already exists with different addresses or a different rack. To move it, change cluster.nodes "
-           "in its configuration file and restart it. To add a new node, use another id";
+           "or node.rack in its configuration file and restart it. To add a new node, use another id";
   if (nodes.nodes.size() >= raft::kVotersMax)
     return "the cluster already has " + std::to_string(nodes.nodes.size()) + " nodes, which is the maximum";
   if (!usable_address(added.host, added.port) || !usable_address(added.peer_host, added.peer_port))
@@ -107,6 +107,9 @@ std::string NodeAdmin::reject_add(const NodeList& nodes, const NodeRecord& added
 
 void NodeAdmin::request_add(NodeChangeRequest& admin_request, NodeList& nodes) {
   const auto known = std::ranges::find(nodes.nodes, admin_request.record.node, &NodeRecord::node);
+  // The node itself may have reported a rack since it was added.
+  if (known != nodes.nodes.end() && admin_request.record.rack.empty())
+    admin_request.record.rack = known->rack;
   if (known != nodes.nodes.end() && *known == admin_request.record) return;  // a repeated request
   NodeRecord staying = admin_request.record;
   staying.leaving = true;
@@ -211,7 +214,9 @@ void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& maste
   Index index;
   if (!propose(nodes, index)) return;
   for (const NodeRecord& node : nodes.nodes) {
-    if (*before.find(node.node) == node) continue;
+    const NodeRecord& old = *before.find(node.node);
+    if (old.rack != node.rack) host_.log.info("node_rack", {{"node", node.node}, {"rack", node.rack}});
+    if (old.has_addresses_of(node)) continue;
     host_.log.info("node_moved", {{"node", node.node},
                                   {"clients", node.host + ":" + std::to_string(node.port)},
                                   {"peers", node.peer_host + ":" + std::to_string(node.peer_port)},

@@ -96,10 +96,12 @@ std::uint32_t RaftGroup::do_work(Nanos now) {
   if (parts.peers == nullptr) return work;
   parts.peers->connect_to_all_configured();
   work += parts.snapshots.do_work(now);
+  parts.follower_reads.update(now);
   parts.leadership.evaluate_fitness(now);
   work += parts.membership->do_work(now);
   work += parts.admission->do_work(now);
   work += parts.repair->do_work(now);
+  work += parts.source->do_work();
   if (failed) return work;
   parts.leadership.balance(now);
   return work + parts.peers->do_work(now);
@@ -276,6 +278,10 @@ NodeId RaftGroup::preferred_leader() const {
   return parts_->leadership.preferred();
 }
 
+void RaftGroup::set_copy_rate(std::uint64_t bytes_per_second) {
+  parts_->context.options.copy_bytes_per_second = bytes_per_second;
+}
+
 void RaftGroup::hurry_balance() {
   parts_->leadership.hurry();
 }
@@ -304,6 +310,14 @@ const std::vector<Partition*>& RaftGroup::partitions() const {
 
 PartitionId RaftGroup::partition_max() const {
   return parts_->partitions.highest_id().now();
+}
+
+bool RaftGroup::serves_as_follower() const {
+  return parts_->follower_reads.allowed();
+}
+
+bool RaftGroup::can_serve_reads(const raft::Progress& peer) const {
+  return parts_->follower_reads.allowed_at(peer);
 }
 
 PartitionReader RaftGroup::reader(PartitionId id) const {
@@ -376,7 +390,7 @@ Index RaftGroup::commit_index() const {
 }
 
 bool RaftGroup::caught_up() const {
-  return core().caught_up() && core().commit_index() <= parts_->commit;
+  return parts_->caught_up();
 }
 
 std::uint64_t RaftGroup::newest_start(NodeId node) const {

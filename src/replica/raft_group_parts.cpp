@@ -16,6 +16,7 @@ RaftGroupParts::RaftGroupParts(io::Env env, obs::LogSource logger, const RaftGro
       expiry(*this, proposals, checkpointer),
       compactor(*this, checkpointer, snapshots, source),
       snapshots(*this, {applier, checkpointer, compactor, repair, peers}),
+      follower_reads(*this, snapshots),
       timekeeper(*this, checkpointer, peers) {
   context.fail = [this](const std::string& what) { fail(what); };
   context.report_damage = [this](std::string_view what) { report_damage(what); };

@@ -13,6 +13,7 @@
 
 #include "applier.h"
 #include "flight_events.h"
+#include "follower_reads.h"
 #include "leadership.h"
 #include "log/checkpointer.h"
 #include "members/admission.h"
@@ -52,6 +53,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   Expiry expiry;
   Compactor compactor;
   Snapshots snapshots;
+  FollowerReads follower_reads;
   Timekeeper timekeeper;
   FlightEvents events;
   // These are null on a standalone node. `peers` and `source` are also null during recovery.

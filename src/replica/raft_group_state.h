@@ -19,6 +19,11 @@ struct RaftGroupState {
   RaftGroupState(const RaftGroupState&) = delete;
   RaftGroupState& operator=(const RaftGroupState&) = delete;
 
+  // See RaftGroup::caught_up().
+  [[nodiscard]] bool caught_up() const {
+    return log.core().caught_up() && log.core().commit_index() <= commit;
+  }
+
   RaftGroupContext context;
   FrameRing ring;
   TailCache tail_cache;
@@ -35,6 +40,9 @@ struct RaftGroupState {
   WallMs upgraded_ms = 0;
   // True while this node may assign offsets. See RaftGroupParts::set_leading().
   bool leading = false;
+  // The members of the snapshot from which the segment files have records. They identify the history of a new
+  // replica's data until the replica has a configuration of its own.
+  raft::Configuration copied_members;
 };
 
 }  // namespace esc::replica

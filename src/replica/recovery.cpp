@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <span>
+#include <utility>
 
 #include "esc/wire/record_batch.h"
 #include "log/readable.h"
@@ -91,6 +92,7 @@ Status Recovery::load_checkpoint() {
                                             std::to_string(checkpoint_.group.value()) +
                                             "; check whether directories were mixed up");
   }
+  if (checkpoint_.through == Index(0)) parts_.copied_members = std::exchange(checkpoint_.configuration, {});
   newest_time_ = checkpoint_.log_ms;
   parts_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
   parts_.partitions.highest_id().raise_to(checkpoint_.partition_max);
@@ -270,8 +272,9 @@ Status Recovery::open_membership(const wal::RecoveryReport& report) {
   parts_.membership = std::make_unique<Membership>(parts_, parts_.peers);
   parts_.admission = std::make_unique<Admission>(parts_, parts_.leadership, parts_.membership, parts_.peers);
   parts_.repair = std::make_unique<Repair>(parts_, parts_.leadership, parts_.snapshots, parts_.peers);
-  const bool blank = checkpoint_.through == Index(0) && report.last_index == Index(0) &&
-                     report.reset_index == Index(0) && report.hard_state == wal::HardState{};
+  const bool blank = checkpoint_.through == Index(0) && checkpoint_.partitions.empty() &&
+                     report.last_index == Index(0) && report.reset_index == Index(0) &&
+                     report.hard_state == wal::HardState{};
   const auto quarantined = count_quarantined(context.env.files, context.options.data_directory);
   if (!quarantined) return std::unexpected(quarantined.error());
   context.stats.quarantined = *quarantined;

@@ -67,6 +67,7 @@ replica::RaftGroupOptions RaftGroupManager::options_of(RaftGroupId id) const {
   group.wal.group = id;
   group.seed = options_.seed + id.value();
   group.peers = options_.peers;
+  group.copy_bytes_per_second = options_.broker.copy_bytes_per_second;
   group.groups = static_cast<std::uint16_t>(options_.broker.first_groups());
   // A Raft group that is added later is bootstrapped by the cluster's members at that time.
   if (!options_.peers.empty() && id.value() >= group.groups) group.members = {};

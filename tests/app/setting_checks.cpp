@@ -103,6 +103,8 @@ std::vector<WiringCheck> node_setting_checks() {
       {"num.partitions", "77", 77, ESC_OBSERVE(current_options(node).default_partitions)},
       {"produce.latency.budget.ms", "0.77", 770 * kMicrosecond,
        ESC_OBSERVE(current_options(node).latency_budget)},
+      {"tuning.copy.bytes_per_second", "7000000", 7000000,
+       ESC_OBSERVE(node.group().options().copy_bytes_per_second)},
       {"tuning.limits.partitions_max", "77", 77, ESC_OBSERVE(current_options(node).partitions_max)},
       {"tuning.limits.topics_max", "77", 77, ESC_OBSERVE(current_options(node).topics_max)},
   };

@@ -12,6 +12,21 @@ NodeRecord living(std::uint32_t id, std::uint32_t at) {
   return {.node = NodeId(id), .host = host, .port = 9092, .peer_host = host, .peer_port = 9192};
 }
 
+TEST(AddressReporter, a_rack_of_the_file_replaces_the_recorded_one_and_no_rack_keeps_it) {
+  NodeRecord own = living(1, 1);
+  NodeList list{.nodes = {own, living(2, 2)}, .removed = {}};
+  list.nodes[0].rack = list.nodes[1].rack = "added";
+  const AddressReporter::View view{.now = kSecond, .leader = NodeId(2), .list = &list};
+  EXPECT_TRUE(AddressReporter(own).next_update(view).empty());
+  own.rack = "configured";
+  controller::NodeAddresses leader(living(2, 2));
+  leader.on_report(NodeId(1), AddressReporter(own).next_update(view));
+  EXPECT_TRUE(leader.settle(list, kFeatureLevelMax, [](NodeId) { return true; }).empty());
+  EXPECT_EQ(list.nodes[0].rack, "configured");
+  EXPECT_EQ(list.nodes[1].rack, "added");
+  EXPECT_TRUE(AddressReporter(own).next_update(view).empty());
+}
+
 TEST(AddressReporter, reports_until_the_node_list_has_the_addresses) {
   AddressReporter homes(living(1, 1));
   NodeList list{.nodes = {living(1, 9), living(2, 2), living(3, 3)}, .removed = {}};

@@ -51,7 +51,7 @@ void use_default_timings(shard::ShardOptions& options) {
   group.checkpoint_interval = tuning.checkpoint.interval_ms * kMillisecond;
   group.retention_interval = tuning.retention_check_interval_ms * kMillisecond;
   group.rebalance_after = defaults.rebalance_after;
-  group.recovery_bytes_per_second = defaults.recovery_bytes_per_second;
+  options.broker.copy_bytes_per_second = defaults.copy_bytes_per_second;
   options.broker.leader_timeout =
       std::max(options.broker.leader_timeout, 2 * group.timeouts.election_timeout_max);
 }

@@ -83,17 +83,21 @@ Request KafkaClient::produce(const Host& node, TopicPartition partition, std::si
   });
 }
 
-Request KafkaClient::fetch(const Host& node, TopicPartition partition, std::int64_t offset) {
+Request KafkaClient::fetch(const Host& node, TopicPartition partition, std::int64_t offset,
+                           std::string_view rack, std::int32_t wait_ms) {
   const wire::FetchRequest::Partition partitions[] = {
       {.partition = partition.index, .fetch_offset = offset, .partition_max_bytes = 64 * 1024}};
   const wire::FetchRequest::Topic topics[] = {{.topic = partition.topic, .partitions = partitions}};
   wire::FetchRequest message;
-  message.max_wait_ms = 0;
+  message.rack_id = rack;
+  message.max_wait_ms = wait_ms;
+  message.min_bytes = 1;
   message.max_bytes = 64 * 1024;
   message.topics = topics;
   return send<wire::FetchResponse>(node, message, 11, [=, this](const auto& reply, Response& response) {
     const auto& result = reply.responses[0].partitions[0];
     response.high_watermark = result.high_watermark;
+    response.read_replica = result.preferred_read_replica;
     response.offset = offset;
     wire::BatchIterator batches(result.records.bytes);
     while (const auto batch = batches.next()) {

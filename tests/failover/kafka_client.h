@@ -34,6 +34,7 @@ struct Response {
   WallMs append_time = -1;            // Produce
   std::int64_t offset = -1;           // Produce: of the record. Fetch: behind the last record that came
   std::int64_t high_watermark = -1;   // Fetch
+  std::int32_t read_replica = -1;     // Fetch
   std::int32_t leader = -1;           // Metadata
   std::vector<std::int32_t> brokers;  // Metadata
   std::function<void(const Response&)> on_done;
@@ -67,7 +68,8 @@ class KafkaClient {
   // One record with acks=all. Without `timestamp` it carries the correct time.
   Request produce(const Host& node, TopicPartition partition, std::size_t bytes = 100,
                   std::optional<WallMs> timestamp = {});
-  Request fetch(const Host& node, TopicPartition partition, std::int64_t offset);
+  Request fetch(const Host& node, TopicPartition partition, std::int64_t offset, std::string_view rack = {},
+                std::int32_t wait_ms = 0);
   Request metadata(const Host& node, TopicPartition partition);
   Request create_topic(const Host& node, std::string_view topic, std::int32_t partitions,
                        std::span<const wire::CreateTopicsRequest::Config> configs = {});

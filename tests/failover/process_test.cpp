@@ -185,10 +185,10 @@ TEST_P(FailoverTwice, a_returning_node_catches_up_from_the_log_and_leads_after_f
 
 // The simulated disk is slower than 128 MiB/s, so the test lowers the limit to see it at work.
 TEST_F(FailoverOnce, a_node_that_was_away_for_long_catches_up_from_files_at_a_limited_rate) {
-  EXPECT_EQ(replica::RaftGroupOptions().recovery_bytes_per_second, 128 * kMiB);
+  EXPECT_EQ(replica::RaftGroupOptions().copy_bytes_per_second, 128 * kMiB);
   start({}, [](const Host&, shard::ShardOptions& options) {
     options.group.retain_bytes = 16 * kKiB;
-    options.group.recovery_bytes_per_second = 64 * kKiB;
+    options.broker.copy_bytes_per_second = 64 * kKiB;
   });
   producer().stop();
   Host& returning = follower(0);

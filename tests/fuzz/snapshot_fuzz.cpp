@@ -33,6 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   try_message(payload, decode_records);
   try_message(payload, decode_ids_request);
   try_message(payload, decode_ids);
+  try_message(payload, decode_copy_limits);
   return 0;
 }
 

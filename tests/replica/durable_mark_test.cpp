@@ -82,7 +82,7 @@ TEST(DurableMark, the_reset_of_a_log_says_nothing_about_a_term_that_waits_to_be_
     SCOPED_TRACE(seed);
     ClusterWorld world(3, seed);
     for (const auto& node : world.nodes) {
-      node->options.recovery_bytes_per_second = 64 * kKiB;
+      node->options.copy_bytes_per_second = 64 * kKiB;
       node->options.wal.depth = 4;
     }
     world.boot_all();

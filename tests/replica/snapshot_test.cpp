@@ -10,7 +10,7 @@ class Learning : public testing::Test {
 
   // The log of the others no longer reaches back to what `away_` has.
   void leave_behind(bool with_new_disk) {
-    for (const auto& node : world_.nodes) node->options.recovery_bytes_per_second = 8 * kMiB;
+    for (const auto& node : world_.nodes) node->options.copy_bytes_per_second = 8 * kMiB;
     world_.boot_all();
     ASSERT_TRUE(world_.run_until([&] { return world_.whole(); }));
     ASSERT_NO_FATAL_FAILURE(create_partition(world_, 16 * kKiB));

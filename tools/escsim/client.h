@@ -57,6 +57,15 @@ class Client {
   [[nodiscard]] KafkaLink* leader_link(std::int32_t partition);
   // The same as a node; 0: nobody is known.
   [[nodiscard]] std::int32_t leader_of(std::int32_t partition);
+  // The node to fetch from, and the rack to name in the request.
+  struct Source {
+    NodeId node;
+    std::string rack;
+    bool any_replica = false;  // the node may respond as a follower
+  };
+  // Returns the partition's leader, which must be known. With racks, it often returns any node instead, as if
+  // the leader had named it.
+  [[nodiscard]] Source choose_source(std::int32_t partition);
   // Whether they have the same leader, as far as is known.
   [[nodiscard]] bool led_together(std::int32_t partition, std::int32_t other) const;
   // In which the leader leads, as the newest metadata had it; -1: not to be told to anybody.
@@ -260,7 +269,7 @@ class Consumer final : public Client {
     std::int64_t high_watermark = 0;  // the node's value when the request was sent
   };
   struct PendingRequest {
-    NodeId node;
+    Source source;
     std::vector<Wanted> wanted;
     std::vector<Wanted> passing;  // of the topic that comes and goes
     bool passing_first = false;
@@ -270,12 +279,12 @@ class Consumer final : public Client {
   Nanos work(Nanos now) override;
   [[nodiscard]] PendingRequest choose(std::int32_t first);
   void wander();
-  void ask(KafkaLink& link, PendingRequest question);
+  void ask(PendingRequest question);
   void on_response(const PendingRequest& asked, const ByteView* body);
   void take_all(const PendingRequest& asked, wire::Array<wire::FetchResponse::Topic> responses);
   void take(const PendingRequest& asked, const Wanted& wanted, const wire::FetchResponse::Partition& result);
   void take_passing(const Wanted& wanted, const wire::FetchResponse::Partition& result);
-  void evaluate(const Wanted& wanted, const wire::FetchResponse::Partition& result);
+  void evaluate(const Source& source, const Wanted& wanted, const wire::FetchResponse::Partition& result);
   // Where the log begins, where it ends, or where a time is; `offset` is the time then.
   void ask_offsets(KafkaLink& link, std::int32_t first);
   void on_offsets(const std::vector<Wanted>& asked, const ByteView* body);

@@ -59,7 +59,7 @@ Nanos CommittedReader::work(Nanos now) {
   Asked asked{partition_, epoch_of(partition_), place.position, auditing_};
   if (!auditing_ && prng_.chance(1, 4)) asked.offset = prng_.between(0, place.position);
   asking_ = true;
-  prng_.chance(1, 10) ? ask_end(*link, asked) : fetch(*link, asked);
+  prng_.chance(1, 10) ? ask_end(*link, asked) : fetch(asked);
   return next_;
 }
 
@@ -80,7 +80,7 @@ void CommittedReader::create() {
   create_topic(configs, done, world_.scenario.output_partitions);
 }
 
-void CommittedReader::fetch(KafkaLink& link, const Asked& asked) {
+void CommittedReader::fetch(Asked asked) {
   const auto bytes = static_cast<std::int32_t>(prng_.between(1, prng_.chance(1, 3) ? 2048 : 32768));
   const wire::FetchRequest::Partition partitions[] = {{.partition = asked.partition,
                                                        .current_leader_epoch = asked.epoch,
@@ -92,6 +92,12 @@ void CommittedReader::fetch(KafkaLink& link, const Asked& asked) {
   request.min_bytes = 1;
   request.isolation_level = kCommittedOnly;
   request.topics = topics;
+  Source source = choose_source(asked.partition);
+  if (auditing_)
+    source = {.node = NodeId(static_cast<std::uint32_t>(leader_of(asked.partition))), .rack = {}};
+  request.rack_id = source.rack;
+  asked.any_replica = source.any_replica;
+  KafkaLink& link = *link_to(static_cast<std::int32_t>(source.node.value()));
   link.call(request, kCommittedFetchVersion, kCallTimeout, [this, asked](const ByteView* body) {
     asking_ = false;
     if (body == nullptr || asked.auditing != auditing_) return;
@@ -127,7 +133,7 @@ bool CommittedReader::served(ErrorCode code) {
 }
 
 void CommittedReader::take_stable(const Asked& asked, std::int64_t stable) {
-  if (asked.epoch < 0) return;
+  if (asked.epoch < 0 || asked.any_replica) return;
   std::int64_t& before = stable_[{asked.partition, asked.epoch}];
   if (stable < before)
     fail(asked, fmt::format("the last stable offset went back from {} to {}", before, stable));

@@ -33,10 +33,11 @@ class CommittedReader final : public Client {
     std::int32_t epoch = -1;
     std::int64_t offset = 0;
     bool auditing = false;
+    bool any_replica = false;
   };
   Nanos work(Nanos now) override;
   void create();
-  void fetch(KafkaLink& link, const Asked& asked);
+  void fetch(Asked asked);
   void ask_end(KafkaLink& link, const Asked& asked);
   // False: there is nothing to be taken from the answer.
   [[nodiscard]] bool served(wire::ErrorCode code);

@@ -52,7 +52,7 @@ Nanos Consumer::work(Nanos now) {
   if (world_.scenario.wide_requests && prng_.chance(1, 12)) {
     ask_offsets(*link, first);
   } else {
-    ask(*link, choose(first));
+    ask(choose(first));
   }
   return INT64_MAX;
 }
@@ -71,8 +71,8 @@ Consumer::PendingRequest Consumer::choose(std::int32_t first) {
   const bool wide = world_.scenario.wide_requests;
   if (wide) wander();
   const bool all = wide && !prng_.chance(1, 6);
-  const NodeId node(static_cast<std::uint32_t>(leader_of(first)));
-  PendingRequest question{.node = node, .elsewhere = wandering_ > 0, .round = round_};
+  PendingRequest question{.source = choose_source(first), .elsewhere = wandering_ > 0, .round = round_};
+  const NodeId node = question.source.node;
   for (std::int32_t i = 0; i < (all ? count : 1); ++i) {
     const std::int32_t partition = (first + i) % count;
     if (i > 0 && !led_together(first, partition)) continue;
@@ -87,7 +87,7 @@ Consumer::PendingRequest Consumer::choose(std::int32_t first) {
   return question;
 }
 
-void Consumer::ask(KafkaLink& link, PendingRequest question) {
+void Consumer::ask(PendingRequest question) {
   const bool wide = world_.scenario.wide_requests;
   const bool small_parts = wide && prng_.chance(1, 2);
   const bool small = small_parts && prng_.chance(1, 2);
@@ -110,8 +110,11 @@ void Consumer::ask(KafkaLink& link, PendingRequest question) {
   request.min_bytes = wide && prng_.chance(1, 4) ? limit() : 1;
   request.max_bytes = small ? limit() : kTotalBytes;
   request.topics = topics;
-  if (world_.scenario.fetch_sessions) sessions_[question.node].shorten(request);
+  const Source source = question.source;
+  request.rack_id = source.rack;
+  if (world_.scenario.fetch_sessions) sessions_[source.node].shorten(request);
   asking_ = true;
+  KafkaLink& link = *link_to(static_cast<std::int32_t>(source.node.value()));
   link.call(request, kFetchVersion, kCallTimeout, [this, asked = std::move(question)](const ByteView* body) {
     asking_ = false;
     on_response(asked, body);
@@ -124,7 +127,7 @@ void Consumer::on_response(const PendingRequest& asked, const ByteView* body) {
   if (!answer) return world_.model.fail(name_ + ": malformed Fetch response");
   if (!world_.scenario.fetch_sessions) return take_all(asked, answer->responses);
   if (answer->error_code == wire::ErrorCode::fetch_session_id_not_found) return;  // the connection is new
-  const auto full = sessions_[asked.node].complete(answer.message);
+  const auto full = sessions_[asked.source.node].complete(answer.message);
   if (!full) return world_.model.fail(fmt::format("{}: a fetch session {}", name_, full.error().message));
   take_all(asked, *full);
 }
@@ -145,8 +148,8 @@ void Consumer::take_all(const PendingRequest& asked, wire::Array<TopicResponse> 
     for (std::size_t i = 0; i < wanted.size(); ++i) {
       const auto& result = topic.partitions[i];
       data = data || !result.records.bytes.empty();
-      behind =
-          behind || (result.error_code == wire::ErrorCode::none && result.high_watermark > wanted[i].offset);
+      behind = behind || (result.error_code == wire::ErrorCode::none && result.preferred_read_replica < 0 &&
+                          result.high_watermark > wanted[i].offset);
       passing ? take_passing(wanted[i], result) : take(asked, wanted[i], result);
     }
   }
@@ -156,12 +159,13 @@ void Consumer::take_all(const PendingRequest& asked, wire::Array<TopicResponse> 
 }
 
 // Told in which epoch it was asked, a leader has all that any leader before it has served.
-void Consumer::evaluate(const Wanted& wanted, const wire::FetchResponse::Partition& result) {
+void Consumer::evaluate(const Source& source, const Wanted& wanted,
+                        const wire::FetchResponse::Partition& result) {
   const std::int64_t reached = reached_[static_cast<std::size_t>(wanted.partition)];
   if (wanted.epoch < 0) return;
   if (result.error_code == wire::ErrorCode::offset_out_of_range ||
       (result.error_code == wire::ErrorCode::none &&
-       (result.high_watermark < reached || result.log_start_offset != 0)))
+       ((result.high_watermark < reached && !source.any_replica) || result.log_start_offset != 0)))
     world_.model.fail(fmt::format("{}: partition {}: offset {}: {}, log {}..{}, but it was read up to {}",
                                   name_, wanted.partition, wanted.offset, wire::to_string(result.error_code),
                                   result.log_start_offset, result.high_watermark, reached));
@@ -172,7 +176,7 @@ void Consumer::take(const PendingRequest& asked, const Wanted& wanted,
   const std::int32_t partition = wanted.partition;
   const auto at = static_cast<std::size_t>(partition);
   std::int64_t position = wanted.offset;
-  evaluate(wanted, result);
+  evaluate(asked.source, wanted, result);
   if (result.error_code != wire::ErrorCode::none) {
     world_.trace.event(name_, "partition {} offset {}: {}", partition, position,
                        wire::to_string(result.error_code));
@@ -183,9 +187,13 @@ void Consumer::take(const PendingRequest& asked, const Wanted& wanted,
   if (result.high_watermark < wanted.high_watermark) {
     return world_.model.fail(
         fmt::format("{}: partition {}: stale high watermark {}; node {} had {} before the request", name_,
-                    partition, result.high_watermark, asked.node.value(), wanted.high_watermark));
+                    partition, result.high_watermark, asked.source.node.value(), wanted.high_watermark));
   }
-  watermarks_[at] = result.high_watermark;
+  if (result.preferred_read_replica >= 0 &&
+      (rack_of(static_cast<std::uint32_t>(result.preferred_read_replica)) != asked.source.rack ||
+       !result.records.bytes.empty()))
+    return world_.model.fail(fmt::format("{}: partition {}: wrong read replica", name_, partition));
+  if (!asked.source.any_replica) watermarks_[at] = result.high_watermark;
   wire::BatchIterator batches(result.records.bytes);
   while (const auto batch = batches.next()) {
     if (batch->last_offset() < position) continue;

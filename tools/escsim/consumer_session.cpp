@@ -60,7 +60,8 @@ esc::Result<std::vector<wire::FetchResponse::Topic>> ConsumerSession::complete(
                     fmt::format("omitted the new or failed partition {} of {}", requested.partition, name));
       topic.results.push_back(*previous);
       previous->records = {};
-      if (previous->error_code != wire::ErrorCode::none) previous.reset();
+      if (previous->error_code != wire::ErrorCode::none || previous->preferred_read_replica >= 0)
+        previous.reset();
     }
     full.push_back({.topic = name, .partitions = topic.results});
   }

@@ -83,6 +83,10 @@ std::string directory_of(std::uint32_t number) {
   return "/node-" + std::to_string(number);
 }
 
+std::string rack_of(std::uint32_t number) {
+  return "rack-" + std::to_string(number);
+}
+
 Host::Host(World& world, std::uint32_t number, Prng prng)
     : world_(world),
       number_(number),
@@ -131,7 +135,6 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   group.cluster_id = kClusterNumber;
   group.retain_bytes = s.retain_bytes;
   group.rebalance_after = s.rebalance_after;
-  group.recovery_bytes_per_second = s.recovery_bytes_per_second;
   group.frame_bytes_max = s.frame_bytes_max / (s.frames_differ && number_ % 2 == 0 ? 4 : 1);
   group.batch_events_max = s.batch_events_max;
   group.batch_delay = s.batch_delay;
@@ -147,6 +150,8 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker::BrokerOptions& broker = options.broker;
   broker.node = node();
   broker.cluster_id = kClusterId;
+  if (s.racks) broker.rack = rack_of(number_);
+  broker.copy_bytes_per_second = s.copy_bytes_per_second;
   for (std::uint32_t member = 1; lists_others && member <= s.nodes; ++member)
     broker.nodes.push_back({.node = NodeId(member),
                             .host = sim::address_of(member),

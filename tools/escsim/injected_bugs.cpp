@@ -24,6 +24,16 @@ void learn_and_forget(Scenario& s) {
   s.chaos_time = 8 * kSecond;
 }
 
+// Copies are slow, save their progress often, and are interrupted by restarts.
+void interrupt_copies(Scenario& s) {
+  learn_and_forget(s);
+  s.racks = true;
+  s.checkpoint_interval = 30 * kMillisecond;
+  s.copy_bytes_per_second = 128 * kKiB;
+  s.replace_every = 2 * kSecond;
+  s.crash_every = s.power_every = 600 * kMillisecond;
+}
+
 // Backlogs stay small, and a node runs long enough between power cuts to write a deferred checkpoint.
 void defer_and_cut_power(Scenario& s) {
   s.defers_writes = true;
@@ -268,10 +278,14 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
     {"hard_state_not_written", "term and vote are never written", 60,
      [](shard::ShardOptions&
             options) { options.group.replica_injected_bug = replica::InjectedBug::hard_state_not_written; }},
-    {"leads_before_noop", "a new leader assigns offsets before its no-op is applied", 200,
-     [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::leads_before_noop;
-     }},
+    {.name = "leads_before_noop",
+     .what = "a new leader assigns offsets before its no-op is applied",
+     .seeds = 200,
+     .apply =
+         [](shard::ShardOptions& options) {
+           options.group.replica_injected_bug = replica::InjectedBug::leads_before_noop;
+         },
+     .age = Age::newest},
     {"waiters_done_at_step_down", "producers are acknowledged when leadership is lost", 60,
      [](shard::ShardOptions& options) {
        options.group.replica_injected_bug = replica::InjectedBug::waiters_done_at_step_down;
@@ -448,6 +462,16 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .sign = "did not end",  // a returning node never catches up
      .nodes = 3,
      .surround = learn_and_forget},
+    {.name = "lagging_follower_serves",
+     .what = "a follower serves consumers although its files are ahead of its transaction state",
+     .seeds = 400,
+     .apply =
+         [](shard::ShardOptions& options) {
+           options.group.replica_injected_bug = replica::InjectedBug::lagging_follower_serves;
+         },
+     .nodes = 3,
+     .surround = interrupt_copies,
+     .transactions = true},
     {.name = "log_start_not_told",
      .what = "a resynchronized replica also has the partition's deleted records",
      .seeds = 400,

@@ -37,7 +37,7 @@ void choose_sizes(Scenario& s, Prng& prng) {
   s.retain_bytes = std::uint64_t{16 * 1024} << prng.below(6);
   s.rebalance_after = prng.chance(1, 2) ? prng.between(200, 3000) * kMillisecond : 0;
   // Slower, and what a run produces does not get to a node with a blank disk before the run must end.
-  s.recovery_bytes_per_second = std::max(std::uint64_t{512 * kKiB} << prng.below(6), 2 * kMiB);
+  s.copy_bytes_per_second = std::max(std::uint64_t{512 * kKiB} << prng.below(6), 2 * kMiB);
   s.batch_events_max = static_cast<std::uint32_t>(prng.between(1, 32));
   s.batch_delay = prng.between(0, 2) * kMillisecond;
   s.in_flight = static_cast<std::uint32_t>(prng.between(1, 5));
@@ -236,6 +236,14 @@ void choose_data_path(Scenario& s, const Prng& prng) {
     s.idle_watermark_delay = delays.between(6, 200) * kMillisecond;
   choose_segment_writes(s, prng.fork(52));
   s.fetch_sessions = prng.fork(71).below(2) == 1;
+  s.racks = s.nodes > 1 && prng.fork(72).chance(1, 2);
+  // Copies last for several checkpoint intervals, so that restarts find their saved progress.
+  if (Prng copies = prng.fork(73); s.nodes > 1 && copies.chance(1, 5)) {
+    s.checkpoint_interval = copies.between(20, 60) * kMillisecond;
+    s.copy_bytes_per_second = 512 * kKiB;
+    s.retain_bytes = 16 * kKiB;
+    let_learners_catch_up(s, 1);
+  }
 }
 
 }  // namespace
@@ -347,7 +355,7 @@ std::string Scenario::describe() const {
       "rot={} wall={} fuse={} replace={} down_max={} ambush=1/{}:{}ms operator={} renew={} topics={} "
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
-      "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={}{}",
+      "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={}{}",
       nodes, cores, groups, later_groups, partitions, producers, idempotent_producers, event_producers,
       group_members, lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay),
       segment_bytes, ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after),
@@ -359,7 +367,7 @@ std::string Scenario::describe() const {
       topic_changes, rule_changes, ms(unreadable_every), wide_requests, ms(grows_after), ms(forced_after),
       upgrades, forgets, days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after),
       append_time, ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
-      output_compacted, fetch_sessions,
+      output_compacted, fetch_sessions, racks,
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

@@ -46,7 +46,7 @@ struct Scenario {
   std::uint64_t direct_bytes_max = 256 * kKiB;
   std::uint64_t retain_bytes = 256 * kKiB;
   Nanos rebalance_after = 2 * kSecond;
-  std::uint64_t recovery_bytes_per_second = 8 * kMiB;
+  std::uint64_t copy_bytes_per_second = 8 * kMiB;
   std::uint32_t batch_events_max = 16;
   Nanos batch_delay = kMillisecond;
   bool drops_forbidden = false;  // leaders are stable, so a follower must have memory for all that it is sent
@@ -58,6 +58,7 @@ struct Scenario {
   Nanos think_max = 25 * kMillisecond;
   bool wide_requests = false;   // for several partitions and topics, with epochs and limits of all sizes
   bool fetch_sessions = false;  // consumers use incremental fetch sessions
+  bool racks = false;           // each node has its own rack, and consumers also fetch from followers
 
   // Transactions.
   std::uint32_t jobs = 0;       // transactional ids
@@ -130,7 +131,7 @@ enum class Age : std::uint8_t {
   fresh,    // without data and clocks that go back, full clusters, topics that forget, and all below
   lasting,  // without events that expire, and copies of nodes that run
   direct,   // without transactions, and all below
-  eager,    // without deferred segment writes, fetch sessions and late idle watermarks
+  eager,    // without deferred segment writes, fetch sessions, racks, slow copies and late idle watermarks
   newest,
   forced,          // with forced starts, in seeds of their own
   upgraded,        // with nodes of two releases, in seeds of their own

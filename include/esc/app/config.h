@@ -44,8 +44,9 @@ struct HostPort {
 
 // [node]
 struct NodeConfig {
-  NodeId id{1};            // 1..2^31-1, unique in the cluster
-  std::string name;        // display name; the host name if empty
+  NodeId id{1};      // 1..2^31-1, unique in the cluster
+  std::string name;  // display name; the host name if empty
+  std::string rack;
   std::string cluster_id;  // if empty, the id is read from the data directory or generated at first start
   std::int64_t latency_budget_us = 0;
 };
@@ -254,6 +255,11 @@ struct CompactionTuning {
   std::uint64_t memory_bytes = 16 * kMiB;      // memory for keys, per data core
 };
 
+// [tuning.copy]: the copies of replicas to other nodes.
+struct CopyTuning {
+  std::uint64_t bytes_per_second = 128 * kMiB;  // per node, on top of the Raft group's write rate
+};
+
 enum class DatagramBackend : std::uint8_t { off, udp, xdp, dpdk };
 inline constexpr std::array<std::string_view, 4> kDatagramPorts = {"off", "udp", "xdp", "dpdk"};
 
@@ -328,6 +334,7 @@ struct TuningConfig {
   CheckpointTuning checkpoint;
   SegmentTuning segments;
   CompactionTuning compaction;
+  CopyTuning copy;
   NetTuning net;
   RaftTuning raft;
   ConsumerGroupTuning consumer_groups;

@@ -57,6 +57,9 @@ inline constexpr std::array kFeatureLevelChanges = {
     FeatureLevelChange{FeatureLevel(4), "a leader sends only as much as each follower has memory for"},
     FeatureLevelChange{FeatureLevel(4),
                        "topics and nodes can have a latency budget (produce.latency.budget.ms)"},
+    FeatureLevelChange{FeatureLevel(4),
+                       "consumers can fetch from a follower in their rack (node.rack, client.rack)"},
+    FeatureLevelChange{FeatureLevel(4), "a node that copies a replica continues the copy after a restart"},
 };
 
 }  // namespace esc

@@ -17,6 +17,7 @@ struct BrokerMetrics {
   obs::Counter& dedup_hits;
   obs::Counter& dedup_misses;
   obs::Counter& fetched_bytes;
+  obs::Counter& follower_fetched_bytes;
   obs::Counter& fetch_inspections;
   obs::Counter& protocol_errors;
   obs::Counter& evictions;

@@ -33,8 +33,9 @@ enum class AuthorizationMode : std::uint8_t { off, observe, on };
 
 struct NodeOptions {
   NodeId node{1};
-  std::vector<NodeRecord> nodes;                  // all nodes, including this one; empty for a single node
-  std::string cluster_id;                         // the id that is reported to clients
+  std::vector<NodeRecord> nodes;  // all nodes, including this one; empty for a single node
+  std::string rack;               // this node's rack; empty if the configuration file names none
+  std::string cluster_id;         // the id that is reported to clients
   std::vector<std::string> administrator_groups;  // user groups whose members are administrators
   std::uint32_t groups = 1;                       // the number of Raft groups that this node has opened
   std::uint32_t later_groups = 0;                 // how many of them were added after the cluster's bootstrap
@@ -54,14 +55,17 @@ struct NodeOptions {
   Nanos latency_budget = 0;               // the node's p99 budget for Produce requests; 0 if there is none
   std::uint32_t topics_max = 10'000;
   std::uint32_t partitions_max = 100'000;
-  obs::LogLevel log_level{1};  // info
+  std::uint64_t copy_bytes_per_second = 128 * kMiB;  // see replica::RaftGroupOptions
+  obs::LogLevel log_level{1};                        // info
 
   // Returns the number of Raft groups that were created at bootstrap. Only these store consumer groups.
   [[nodiscard]] std::uint32_t first_groups() const { return groups - later_groups; }
   // Returns this node's record from the configuration file, or one without addresses if it is not listed.
   [[nodiscard]] NodeRecord own_record() const {
     const auto own = std::ranges::find(nodes, node, &NodeRecord::node);
-    return own == nodes.end() ? NodeRecord{.node = node} : *own;
+    NodeRecord record = own == nodes.end() ? NodeRecord{.node = node} : *own;
+    record.rack = rack;
+    return record;
   }
   // Returns the value of a key of the configuration file, or an empty string for an unknown key.
   [[nodiscard]] std::string_view of_file(std::string_view key) const {

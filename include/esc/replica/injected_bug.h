@@ -34,6 +34,7 @@ enum class InjectedBug : std::uint8_t {
   log_start_not_reported,        // ignores the log start offset of a snapshot
   full_disk_forgets,             // treats a checkpoint as written although the disk was full
   compaction_not_reported,       // ignores the offset up to which a snapshot was compacted
+  lagging_follower_serves,       // lets consumers read files that are ahead of the Raft log
   batch_ahead_of_end,            // appends a producer's next transaction to its previous, unfinished one
   ends_without_number,  // lets a delayed duplicate `end` message finish the producer's next transaction
   transactions_not_in_checkpoint,  // forgets open and aborted transactions with every restart and snapshot

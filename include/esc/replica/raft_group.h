@@ -154,6 +154,8 @@ class RaftGroup final {
   // id.
   void set_preferred_leader(NodeId node);
   [[nodiscard]] NodeId preferred_leader() const;
+  // Changes RaftGroupOptions::copy_bytes_per_second, also for copies in progress.
+  void set_copy_rate(std::uint64_t bytes_per_second);
   // Transfers leadership to the preferred leader without the usual delay.
   void hurry_balance();
   // Returns true if `node` may still be a member. While a membership change is uncommitted, returns true for
@@ -186,6 +188,11 @@ class RaftGroup final {
   // Returns the highest partition id ever created in this Raft group, including deleted partitions.
   [[nodiscard]] PartitionId partition_max() const;
 
+  // Returns true if consumers may read from this replica although it is not the leader. The replica must have
+  // been caught_up() within the last second, and after its last snapshot fetch.
+  [[nodiscard]] bool serves_as_follower() const;
+  // Returns true if this node is the leader and `peer` is a voter that can serve consumers.
+  [[nodiscard]] bool can_serve_reads(const raft::Progress& peer) const;
   // Returns a reader of the partition's committed records.
   [[nodiscard]] PartitionReader reader(PartitionId id) const;
   // Copies whole committed batches from memory to `into`, starting with the one that contains `offset`. Stops

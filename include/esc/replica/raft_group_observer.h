@@ -11,6 +11,7 @@
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
 #include "esc/peer/links.h"
+#include "esc/replica/copy_claim.h"
 #include "esc/replica/partition.h"
 #include "esc/replica/state_machine.h"
 
@@ -49,6 +50,8 @@ class RaftGroupOwner {
   // Periodically reports the median wall clock of the connected nodes, as an offset from the monotonic clock.
   // The value is nullopt if only the local clock is available.
   virtual void on_clocks(RaftGroupId, std::optional<WallMs>) {}
+  // Returns true if the copy may proceed, and false if another copy has the node's slot for that direction.
+  [[nodiscard]] virtual bool claim_copy(const CopyClaim&) { return true; }
 };
 
 }  // namespace esc::replica

@@ -77,7 +77,8 @@ struct RaftGroupOptions {
   // Leadership moves to the preferred leader once that node has kept up for this long. 0 disables
   // rebalancing.
   Nanos rebalance_after = 5 * kSecond;
-  std::uint64_t recovery_bytes_per_second = 128 * kMiB;  // rate limit for fetching a snapshot
+  // The rate at which this node, as the leader, lets a member fetch a snapshot, on top of the write rate.
+  std::uint64_t copy_bytes_per_second = 128 * kMiB;
   // How often the replica increments its start number, a counter on disk, and sends the new value to its
   // peers. If the replica later reports a lower number, the peers know that its data was replaced by an older
   // copy (docs/formats/starts.md).

@@ -10,13 +10,14 @@
 #include "esc/base/result.h"
 #include "esc/base/units.h"
 #include "esc/catalog/command.h"
+#include "esc/shard/copy_slots.h"
 
 namespace esc::shard {
 
 class SideThreadPool;
 
 // State shared by the main thread and the shards. It changes rarely. Fields that change at run time are
-// atomic or guarded by the mutex.
+// atomic or guarded by a mutex.
 struct NodeControl {
   std::atomic<std::uint32_t> shards_recovered{0};
   std::atomic<bool> all_recovered{false};     // set by the main thread
@@ -29,6 +30,7 @@ struct NodeControl {
   std::atomic<std::uint32_t> shards_drained{0};
   std::atomic<std::uint32_t> shards_stopped{0};
   std::atomic<Nanos> wal_slow_at{0};  // see ReadLimit
+  CopySlots copy_slots;
   std::atomic<bool> failed{false};
   // Set together with `failed` to request a process restart, either to quarantine corrupt data or to change
   // the number of Raft groups.

@@ -104,6 +104,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   void on_failed(RaftGroupId group, const std::string& what) override;
   void on_damaged(RaftGroupId group, const std::string& what) override;
   void on_clocks(RaftGroupId group, std::optional<WallMs> distance) override;
+  bool claim_copy(const replica::CopyClaim& claim) override { return control_.copy_slots.claim(claim); }
   [[nodiscard]] bool on_other_group_count(std::uint16_t groups) override;
 
   // io::AcceptHandler. Core 0 distributes connections to the cores round-robin.

@@ -16,7 +16,9 @@ std::vector<std::byte> AddressReporter::next_update(const View& view) {
   if (view.leader == NodeId(0) || own_.peer_port == 0) return {};
   if (std::exchange(reported_to_, view.leader) != view.leader) next_update_ = 0;
   const NodeRecord* const known = view.list->find(own_.node);
-  if ((known != nullptr && known->has_addresses_of(own_)) || view.now < next_update_) return {};
+  const bool listed =
+      known != nullptr && known->has_addresses_of(own_) && (own_.rack.empty() || known->rack == own_.rack);
+  if (listed || view.now < next_update_) return {};
   next_update_ = view.now + (view.list->nodes.empty() ? kUnseen : kUntilTaken);
   std::vector<std::byte> payload;
   ByteWriter writer(payload);

@@ -98,6 +98,7 @@ void MetadataReceiver::notify_groups() {
 void MetadataReceiver::notify_group(replica::RaftGroup& group, bool new_nodes) {
   const ClusterView& cluster = context_.cluster();
   if (new_nodes) group.set_nodes(cluster.catalog().nodes());
+  group.set_copy_rate(context_.options().copy_bytes_per_second);
   group.set_preferred_leader(cluster.chosen_leader(group.id()));
   // A Raft group added after bootstrap gets its voters only from a catalog recent enough to include it.
   const std::uint32_t id = group.id().value();

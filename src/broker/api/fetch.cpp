@@ -37,6 +37,7 @@ struct FetchState : Scatter<FetchCall> {
   std::uint32_t bytes_max = 0;
   std::uint64_t bytes_wanted = 0;  // the request's min_bytes
   bool committed_only = false;
+  ClientRack rack;
   bool hurried = false;
   bool over = false;  // the wait has ended, regardless of min_bytes
 
@@ -67,6 +68,7 @@ class ResponseList {
     answer.last_stable_offset = item.last_stable.value();
     if (committed_only_) answer.aborted_transactions = item.aborted;
     answer.log_start_offset = item.log_start.value();
+    answer.preferred_read_replica = to_wire(item.read_replica);
     answer.records.bytes = item.records;
     LeaderHints::note(request_, item.group, item.code, answer.current_leader);
     if (!item.records.empty() && std::exchange(topics_noted_, topics_used_) != topics_used_)
@@ -159,8 +161,10 @@ void handle_fetch(Broker& broker, Request& request) {
   state->committed_only = fetch->isolation_level != 0;
   state->bytes_wanted = static_cast<std::uint64_t>(std::max(fetch->min_bytes, 0));
   state->over = fetch->max_wait_ms <= 0 || broker.context().shutting_down();
+  state->rack = ClientRack::of(broker.context(), request, fetch->rack_id);
   for (FetchCall& call : state->parts) {
     call.request = &request;
+    call.rack = state->rack;
     call.reader = state->reader();
   }
   if (!take_items(broker, request, *fetch, by_id, *session, *state)) return no_memory(broker, request);
@@ -203,7 +207,7 @@ bool take_items(Broker& broker, Request& request, const wire::FetchRequest& fetc
   }
   state.session_id = session->id();
   state.next_epoch = session->epoch();
-  broker.fetch_sessions().revalidate(*session, state.reader());
+  broker.fetch_sessions().revalidate(*session, state.reader(), state.rack.has_this_node);
   if (!take_pending(broker.context(), request, *session, true)) return false;
   broker.request_manager().release_frame(request);  // the session has a copy, and the wait may be long
   return true;
@@ -292,6 +296,7 @@ void check_authorization(CoreContext& context, const Request& request, const Fet
     item.code = rejection;
     item.records = {};
     item.aborted = {};
+    item.read_replica = NodeId(0);
     item.high_watermark = item.last_stable = item.log_start = Offset(-1);
   };
   if (session != nullptr) {
@@ -363,7 +368,8 @@ void finish_wait(Broker& broker, Request& request) {
     bool all_wanted = true;
     for (FetchCall& call : state.parts)
       all_wanted = session->take_changes(std::exchange(call.changed, kNoSlot)) && all_wanted;
-    if (broker.fetch_sessions().revalidate(*session, state.reader())) state.items = {};
+    if (broker.fetch_sessions().revalidate(*session, state.reader(), state.rack.has_this_node))
+      state.items = {};
     if (session->pending() > state.items.size() && !take_pending(broker.context(), request, *session, false))
       return no_memory(broker, request);
     // The cores may have counted a forgotten partition. Its waiter is unregistered, so they count again.
@@ -373,14 +379,14 @@ void finish_wait(Broker& broker, Request& request) {
     }
   }
   std::uint64_t ready = 0;
-  bool any_error = false;
+  bool any_rejected = false;
   for (const FetchCall& call : state.parts) {
     ready += call.bytes_ready;
-    any_error = any_error || call.any_error;
+    any_rejected = any_rejected || call.any_rejected;
     // A wait for records is not latency.
     if (call.has_waited) request.timeline.started = broker.context().env().clock.now();
   }
-  if (state.over || any_error || ready >= state.bytes_wanted) return begin_read(broker, request);
+  if (state.over || any_rejected || ready >= state.bytes_wanted) return begin_read(broker, request);
   wait_for_parts(broker.context(), request);
 }
 
@@ -503,11 +509,28 @@ void keep_aborted(Request& request, FetchCall& call) {
   }
 }
 
+// Rejects the offsets that have not arrived during the wait. A rejection by a follower also names the leader
+// as the read replica, because librdkafka 2.0 would otherwise stay with the follower for five minutes.
+void finish_follower_items(CoreContext& context, std::span<FetchItem> items) {
+  for (FetchItem& item : items) {
+    if (!item.rejected() && item.offset > item.high_watermark)
+      item.code = wire::ErrorCode::offset_not_available;
+    const bool returns = item.code == wire::ErrorCode::offset_not_available ||
+                         item.code == wire::ErrorCode::not_leader_or_follower;
+    if (!returns && item.records.empty()) continue;
+    const NodeId leader = context.cluster().leader(item.group);
+    if (leader == context.options().node) continue;
+    if (returns) item.read_replica = leader;
+    context.metrics().follower_fetched_bytes.add(item.records.size());
+  }
+}
+
 void respond_to_fetch(Broker& broker, Request& request) {
   const bool unchecked = broker.context().options().injected_bug == InjectedBug::parked_fetch_unchecked;
   if (!unchecked && !can_authorize_client(broker.context(), request))
     return redirect_client(broker.context(), broker.request_manager(), request);
   FetchState& state = state_of(request);
+  if (state.rack.in_use) finish_follower_items(broker.context(), state.items);
   state.session_id == 0 ? respond_with_all(broker, request, state)
                         : respond_with_updates(broker, request, state);
 }

@@ -8,8 +8,13 @@ namespace esc::broker {
 namespace {
 
 std::vector<NodeRecord> known_nodes(const BrokerOptions& options) {
-  if (!options.nodes.empty()) return options.nodes;
-  return {{.node = options.node, .host = options.advertised_host, .port = options.advertised_port}};
+  std::vector<NodeRecord> nodes = options.nodes;
+  if (nodes.empty())
+    nodes.push_back({.node = options.node, .host = options.advertised_host, .port = options.advertised_port});
+  for (NodeRecord& node : nodes) {
+    if (node.node == options.node) node.rack = options.rack;
+  }
+  return nodes;
 }
 
 }  // namespace

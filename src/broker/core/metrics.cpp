@@ -22,6 +22,9 @@ BrokerMetrics::BrokerMetrics(obs::Scope& scope)
       dedup_misses(scope.counter("esc_dedup_misses_total",
                                  "Records appended with an event id that was not seen before.")),
       fetched_bytes(scope.counter("esc_fetched_bytes_total", "Bytes of record batches sent to consumers.")),
+      follower_fetched_bytes(
+          scope.counter("esc_follower_fetched_bytes_total",
+                        "Bytes of record batches that this node sent to consumers as a follower.")),
       fetch_inspections(scope.counter("esc_fetch_inspections_total",
                                       "Times that a fetch checked a partition for new records.")),
       protocol_errors(scope.counter("esc_protocol_errors_total",

@@ -81,12 +81,13 @@ template <class Topics>
 // Checks whether this node may serve a read of a partition that is in the cluster view. `leader_epoch` is the
 // client's epoch, or -1 if it sent none. As in Kafka, the epoch is checked before leadership.
 [[nodiscard]] inline wire::ErrorCode check_reader(const replica::RaftGroup& group, bool has_partition,
-                                                  std::int32_t leader_epoch) {
+                                                  std::int32_t leader_epoch, bool accepts_follower = false) {
   const auto epoch = static_cast<std::int32_t>(group.term().value());
   if (leader_epoch != -1 && leader_epoch < epoch) return wire::ErrorCode::fenced_leader_epoch;
   if (leader_epoch > epoch) return wire::ErrorCode::unknown_leader_epoch;
   // A missing partition is one that the leader has yet to create, so it gets the same retriable error.
-  if (!group.leading() || !has_partition) return wire::ErrorCode::not_leader_or_follower;
+  const bool serves = group.leading() || (accepts_follower && group.serves_as_follower());
+  if (!serves || !has_partition) return wire::ErrorCode::not_leader_or_follower;
   return wire::ErrorCode::none;
 }
 

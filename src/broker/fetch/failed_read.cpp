@@ -4,7 +4,7 @@ namespace esc::broker {
 
 wire::ErrorCode failed_read(CoreContext& context, replica::RaftGroup& group, PartitionId partition,
                             Errc code) {
-  if (code == Errc::out_of_range || code == Errc::not_found) return wire::ErrorCode::offset_out_of_range;
+  if (code == Errc::out_of_range || code == Errc::not_found) return out_of_range(group);
   const replica::PartitionReader reader = group.reader(partition);
   const std::string_view detail = reader.exists() ? reader.last_error() : std::string_view("");
   context.log().error("segment_read_failed",

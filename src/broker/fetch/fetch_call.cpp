@@ -250,9 +250,10 @@ std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchIte
                            std::uint64_t limit) {
   context.metrics().fetch_inspections.add();
   item.high_watermark = item.last_stable = item.log_start = Offset(-1);
+  item.read_replica = NodeId(0);
   if (item.replica == nullptr) return 0;
   const replica::PartitionReader reader = reader_of(item);
-  item.code = check_reader(*item.replica, reader.exists(), item.leader_epoch);
+  item.code = check_reader(*item.replica, reader.exists(), item.leader_epoch, call.rack.has_this_node);
   if (item.code != wire::ErrorCode::none) return 0;
   const replica::PartitionBounds bounds = reader.bounds();
   item.high_watermark = bounds.high_watermark;
@@ -260,10 +261,13 @@ std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchIte
   item.last_stable = is_injected ? item.high_watermark : bounds.last_stable;
   item.log_start = bounds.log_start;
   item.until = call.reader == replica::Readers::of_committed ? item.last_stable : item.high_watermark;
-  if (item.offset < item.log_start || item.offset > item.high_watermark) {
-    item.code = wire::ErrorCode::offset_out_of_range;
+  // A follower waits for an offset that it does not have yet.
+  if (item.offset < item.log_start || (item.offset > item.high_watermark && item.replica->leading())) {
+    item.code = out_of_range(*item.replica);
+    return 0;
   }
-  if (item.code != wire::ErrorCode::none || item.offset >= item.until) return 0;
+  item.read_replica = call.rack.follower_for(*item.replica, item.partition);
+  if (item.rejected() || item.offset >= item.until) return 0;
   return reader.estimate_bytes(item.offset, item.until, limit);
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "../core/scatter.h"
+#include "client_rack.h"
 #include "esc/wire/api/fetch.h"
 
 namespace esc::broker {
@@ -33,6 +34,8 @@ struct FetchPosition {
 // One partition of a Fetch request, with the result of reading it.
 struct FetchItem : FetchPosition {
   [[nodiscard]] const FetchPosition& position() const { return *this; }
+  // Returns true if the client must act on the response for this partition, so that the fetch must not wait.
+  [[nodiscard]] bool rejected() const { return code != wire::ErrorCode::none || read_replica != NodeId(0); }
 
   replica::RaftGroup* replica = nullptr;  // only the owner may use it
   std::uint32_t slot = kNoSlot;
@@ -40,6 +43,7 @@ struct FetchItem : FetchPosition {
   // True if the first step found no records and the partition did not change during the wait. The second step
   // skips such an item.
   bool idle = false;
+  NodeId read_replica{0};  // the node from which the client should fetch instead, if any
   Offset high_watermark{-1};
   Offset last_stable{-1};
   Offset log_start{-1};
@@ -82,9 +86,10 @@ struct FetchCall : Part<FetchItem, Fetches>, ListNode<FetchCall> {
   CoreWatch* watch = nullptr;               // the session's waiters, or null without a session
   std::uint64_t bytes_wanted = 0;           // the wait ends when this many bytes are ready
   replica::Readers reader = replica::Readers::of_uncommitted;
+  ClientRack rack;
   // State of the wait for records.
   std::uint64_t bytes_ready = 0;
-  bool any_error = false;
+  bool any_rejected = false;
   bool has_waited = false;
   std::uint32_t changed = kNoSlot;  // the head of the list of the session's changed partitions
   // True while the call waits on its partitions. Only the owner uses this field.
@@ -149,7 +154,8 @@ class Fetches {
 [[nodiscard]] inline replica::PartitionReader reader_of(const FetchItem& item) {
   return item.replica->reader(item.partition);
 }
-// Fills in the item's offsets and error. Returns the bytes that a read would find, up to `limit`.
+// Fills in the item's offsets, error and read replica. Returns the bytes that a read would find, up to
+// `limit`.
 std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchItem& item, std::uint64_t limit);
 
 }  // namespace esc::broker

@@ -298,11 +298,11 @@ bool FetchSessions::make_room(const FetchSession& session, std::size_t bytes) {
   return has_room(bytes);
 }
 
-bool FetchSessions::revalidate(FetchSession& session, replica::Readers reader) {
+bool FetchSessions::revalidate(FetchSession& session, replica::Readers reader, bool in_client_rack) {
   const ClusterView& cluster = context_.cluster();
   const FetchSession::Conditions current{cluster.topics_version(),
                                          context_.router().group_table().cores_version(),
-                                         cluster.authorization_changed_at(), reader};
+                                         cluster.authorization_changed_at(), reader, in_client_rack};
   if (session.conditions() == current) return false;
   close_watch(session);
   session.restart(current, context_.router().cores());

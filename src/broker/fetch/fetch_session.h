@@ -56,6 +56,7 @@ class FetchSession : public ListNode<FetchSession> {
     std::uint64_t cores_version = 0;
     Index authorization_changed_at{0};
     replica::Readers reader = replica::Readers::of_uncommitted;
+    bool in_client_rack = false;
     bool operator==(const Conditions&) const = default;
   };
 
@@ -99,7 +100,7 @@ class FetchSession : public ListNode<FetchSession> {
   }
   [[nodiscard]] const TopicView* view_of(const ClusterView& cluster, const std::string& topic) const;
   // Returns the number of items that the incremental response must list. These are the items with records, an
-  // error or changed offsets. Call it after the partitions have been read.
+  // error, a read replica or changed offsets. Call it after the partitions have been read.
   [[nodiscard]] std::size_t count_updates(std::span<const FetchItem> items) const;
   // Calls notify(topic, index, item) for each item that belongs in the response, and remembers the offsets
   // sent. The next fetch starts with the first partition whose records did not fit. Idle partitions without
@@ -112,13 +113,13 @@ class FetchSession : public ListNode<FetchSession> {
 
  private:
   [[nodiscard]] static bool has_update(const Partition& partition, const FetchItem& item) {
-    return item.code != wire::ErrorCode::none || !item.records.empty() ||
+    return item.rejected() || !item.records.empty() ||
            item.high_watermark.value() != partition.high_watermark ||
            item.last_stable.value() != partition.last_stable || item.log_start.value() != partition.log_start;
   }
   // Returns true if the partition is starved, which means that it has records but none fit into the response.
   [[nodiscard]] static bool has_waited(const FetchItem& item) {
-    return item.code == wire::ErrorCode::none && item.records.empty() && item.offset < item.until;
+    return !item.rejected() && item.records.empty() && item.offset < item.until;
   }
   [[nodiscard]] std::string_view key_of(const wire::String& name, const wire::Uuid& id) const;
   [[nodiscard]] Partition* find(std::string_view topic, std::int32_t index);
@@ -149,7 +150,7 @@ void FetchSession::take_updates(std::span<const FetchItem> items, Notify&& notif
   for (const FetchItem& item : items) {
     const std::size_t i = item.slot;
     Partition& partition = partitions_[i];
-    const bool sound = item.code == wire::ErrorCode::none;
+    const bool sound = !item.rejected();
     partition.pending = false;
     if (!sound || !item.idle) make_pending(partition);
     std::size_t& waited = i < before ? waited_before : waited_after;
@@ -181,7 +182,7 @@ class FetchSessions {
                                                                    const wire::FetchRequest& request,
                                                                    bool by_id);
   // Restarts the session's watch if its conditions have changed, and returns true in that case.
-  bool revalidate(FetchSession& session, replica::Readers reader);
+  bool revalidate(FetchSession& session, replica::Readers reader, bool in_client_rack);
   // Deletes the session. A connection also calls this when it closes.
   void close(FetchSession& session) { detach(session).reset(); }
   // Removes the session from its connection and from this core. After attach(), the next request inspects all

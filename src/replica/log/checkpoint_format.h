@@ -55,7 +55,8 @@ struct Checkpoint {
   RaftGroupId group;
   Index through;
   Term through_term;
-  raft::Configuration configuration;  // in force at `through`
+  // The configuration in force at `through`. If that is 0, it is RaftGroupState::copied_members instead.
+  raft::Configuration configuration;
   // True if the checkpoint was written to install a snapshot from another node. Until the local WAL is reset,
   // it may end before the snapshot or contain conflicting entries.
   bool installed = false;

@@ -133,6 +133,12 @@ void Checkpointer::begin(Nanos now) {
   list_partitions();
 }
 
+bool Checkpointer::save_progress() {
+  if (held_ || !idle() || target() < covered_) return false;
+  begin(parts_.context.now);
+  return true;
+}
+
 void Checkpointer::install(Index index, Term term, const raft::Configuration& configuration) {
   ESC_ASSERT(idle());
   installing_ = true;
@@ -214,6 +220,7 @@ void Checkpointer::take_state() {
   checkpoint_.branches.clear();
   parts_.derived_state.branches().save(checkpoint_.branches);
   if (!installing_) checkpoint_.configuration = parts_.log.core().configurations().in_force_at(target_);
+  if (target_ == Index(0)) checkpoint_.configuration = parts_.copied_members;
   checkpoint_.partitions.resize(listed_.size());
   if (checkpoint_.level < kLevelOfStateRecords) return take_whole_state();
   phase_ = Phase::saving;

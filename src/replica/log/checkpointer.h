@@ -43,6 +43,9 @@ class Checkpointer {
   // Writes a checkpoint for a snapshot that was fetched from another node and ends at `index`. Calls
   // Snapshots::installed() afterward. Requires idle().
   void install(Index index, Term term, const raft::Configuration& configuration);
+  // Starts a regular checkpoint during a snapshot fetch, which makes the fetched batches durable. The fetch
+  // must pause until idle(). Returns false if no checkpoint is possible now.
+  [[nodiscard]] bool save_progress();
   // Suspends or resumes checkpoints.
   void hold(bool held) { held_ = held; }
   [[nodiscard]] bool held() const { return held_; }

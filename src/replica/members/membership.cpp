@@ -216,10 +216,11 @@ raft::Configuration Membership::view() const {
 }
 
 MemberStatus Membership::status() const {
+  const raft::Configuration& members = group_.log.core().configuration();
   switch (state()) {
     case State::blank: return {State::blank, view()};
     case State::pledged: return {State::pledged, file_.pledged};
-    case State::member: return {State::member, group_.log.core().configuration()};
+    case State::member: return {State::member, members.voters.empty() ? group_.copied_members : members};
     case State::lost: return {State::lost, {}};
   }
   ESC_UNREACHABLE("state");

@@ -47,7 +47,7 @@ struct MemberStatus {
   // The meaning depends on `state`:
   //   blank    the configured voters and their incarnations, or empty until all are known
   //   pledged  the promised members
-  //   member   the sender's current configuration
+  //   member   the sender's current configuration or, without one, RaftGroupState::copied_members
   //   lost     empty
   raft::Configuration members;
   // A Start identifies one run of a replica (starts.h). `starts` lists the sender's recent runs. `remembered`

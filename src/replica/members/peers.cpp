@@ -154,6 +154,8 @@ void Peers::on_service(NodeId from, peer::Service service, ByteView payload) {
     case kMemberStatus: return parts_.membership->on_status(from, payload);
     case kMemberClock: return parts_.timekeeper.on_report(from, payload);
     case kPayloadPart: return long_entries_.add(from, payload);
+    case kCopyLimitsRequest: return parts_.source->on_limits_request(from);
+    case kCopyLimits: return parts_.snapshots.throttle().on_limits(payload);
     case kSnapshotStateRequest: return parts_.source->on_state_request(from, service.tag, payload);
     case kSnapshotRecordsRequest: return parts_.source->on_records_request(from, service.tag, payload);
     case kSnapshotIdsRequest: return parts_.source->on_ids_request(from, service.tag, payload);

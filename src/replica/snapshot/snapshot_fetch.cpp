@@ -1,7 +1,6 @@
 #include "snapshot_fetch.h"
 
 #include <algorithm>
-#include <cstring>
 #include <iterator>
 
 #include "../applier.h"
@@ -19,12 +18,18 @@ namespace {
 constexpr Nanos kAskAgainAfter = 500 * kMillisecond;
 constexpr Nanos kTryAgainAfter = 5 * kMillisecond;
 constexpr Nanos kNoCheckpointYet = 200 * kMillisecond;
+constexpr FeatureLevel kLevelOfSavedProgress{4};
+constexpr std::string_view kCaughtUp = "this replica has caught up with the leader's checkpoint";
 
 // Returns the append time of the leader's segment that contains `offset`, or -1.
 WallMs appended_ms_at(const store::PartitionState& state, Offset offset) {
   const auto behind =
       std::ranges::upper_bound(state.segments, offset, {}, &store::PartitionState::Segment::base_offset);
   return behind == state.segments.begin() ? -1 : std::prev(behind)->appended_ms;
+}
+
+Offset first_offset(const store::PartitionState& state) {
+  return state.segments.empty() ? state.next_offset : state.segments.front().base_offset;
 }
 
 // Sets the partition's offsets to match its files.
@@ -37,37 +42,42 @@ void adopt_offsets(Partition& partition, Offset log_start) {
 }  // namespace
 
 SnapshotFetch::SnapshotFetch(RaftGroupState& group, const SnapshotNeighbours& neighbours,
-                             const raft::SnapshotRequest& request, Nanos not_before)
+                             FetchThrottle& throttle, const raft::SnapshotRequest& request)
     : group_(group),
       neighbours_(neighbours),
+      throttle_(throttle),
       wanted_(request),
-      not_before_(not_before),
+      ids_(group, checkpoint_),
       started_(group.context.now) {}
 
 Nanos SnapshotFetch::duration() const {
   return group_.context.now - started_;
 }
 
+store::PartitionLog& SnapshotFetch::log_of(const CheckpointPartition& record) const {
+  return group_.partitions.find(record.identity.id)->log();
+}
+
 // Sends one request at a time. After a timeout, the request is resent to the current leader.
-void SnapshotFetch::request(std::uint16_t kind) {
-  not_before_ = group_.context.now + kTryAgainAfter;  // retry time if the request cannot be sent
+template <class Request>
+std::uint32_t SnapshotFetch::request(std::uint16_t kind, const Request& message) {
+  const Nanos now = group_.context.now;
+  if (!throttle_.admit(now)) return 0;
+  throttle_.delay_until(now + kTryAgainAfter);  // in case the request cannot be sent
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
-  if (kind == kSnapshotStateRequest) {
-    encode(SnapshotStateRequest{state_.size()}, writer);
-  } else if (kind == kSnapshotIdsRequest) {
-    const IdFile& next = id_files_.back();
-    encode(SnapshotIdsRequest{next.partition, next.file.generation, id_position_}, writer);
-  } else {
-    const CheckpointPartition& record = checkpoint_.partitions[cursor_];
-    const Offset next = group_.partitions.find(record.identity.id)->log().next_offset();
-    const auto have = static_cast<std::uint32_t>(batch_bytes_ > 0 ? records_.size() : 0);
-    encode(SnapshotRecordsRequest{record.identity.id, next, have}, writer);
-  }
-  if (!neighbours_.peers->queue_service(group_.log.core().leader(), {kind, tag_ + 1}, payload)) return;
+  encode(message, writer);
+  if (!neighbours_.peers->queue_service(group_.log.core().leader(), {kind, tag_ + 1}, payload)) return 1;
   ++tag_;
   waiting_ = true;
-  asked_at_ = group_.context.now;
+  asked_at_ = now;
+  return 1;
+}
+
+void SnapshotFetch::count_response(std::size_t bytes) {
+  waiting_ = false;
+  bytes_fetched_ += bytes;
+  throttle_.on_response(bytes);
 }
 
 std::uint32_t SnapshotFetch::do_work(Nanos now) {
@@ -75,42 +85,26 @@ std::uint32_t SnapshotFetch::do_work(Nanos now) {
     waiting_ = false;
     state_.clear();  // a new leader cannot continue the checkpoint of the previous one
   }
+  if (waiting_ || !quiet()) return 0;
   switch (phase_) {
     case Phase::state:
-      if (waiting_ || now < not_before_) return 0;
-      request(kSnapshotStateRequest);
+      if (wanted_.index > group_.commit)
+        return request(kSnapshotStateRequest, SnapshotStateRequest{state_.size()});
+      give_up(kCaughtUp);  // a new leader has sent the missing entries
       return 1;
     case Phase::draining:
       if (!group_.segments.idle() || !neighbours_.checkpointer.idle() || group_.log.resetting() ||
           neighbours_.repair->reading() || !files_are_idle())
         return 0;
-      // The current leader may have sent the missing entries meanwhile.
-      if (checkpoint_.through <= group_.commit) {
-        give_up("this replica has caught up with the leader's checkpoint");
-      } else {
-        begin_records();
-      }
+      checkpoint_.through <= group_.commit ? give_up(kCaughtUp) : begin_records();
       return 1;
-    case Phase::records:
-      if (waiting_ || appending_ || now < not_before_) return 0;
-      if (batch_bytes_ > 0) {
-        request(kSnapshotRecordsRequest);
-      } else if (records_used_ < records_.size()) {
-        append_some();
-      } else if (next_partition()) {
-        request(kSnapshotRecordsRequest);
-      } else {
-        begin_ids();
-      }
+    case Phase::records: return fetch_records();
+    case Phase::saving:
+      if (!neighbours_.checkpointer.idle()) return 0;
+      phase_ = Phase::records;
+      saved_at_ = now;
       return 1;
-    case Phase::ids:
-      if (waiting_ || writing_ids_ || now < not_before_) return 0;
-      if (id_files_.empty()) {
-        finish_records();
-      } else {
-        request(kSnapshotIdsRequest);
-      }
-      return 1;
+    case Phase::ids: return fetch_ids();
     case Phase::checkpoint:
     case Phase::ended: return 0;
   }
@@ -120,19 +114,15 @@ std::uint32_t SnapshotFetch::do_work(Nanos now) {
 Nanos SnapshotFetch::next_deadline() const {
   if (waiting_) return asked_at_ + kAskAgainAfter + 1;
   const bool paced = phase_ == Phase::state || phase_ == Phase::records || phase_ == Phase::ids;
-  const bool writing = appending_ || writing_ids_;
-  return paced && !writing ? not_before_ : kNever;
+  return paced && quiet() ? throttle_.next_request() : kNever;
 }
 
 void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
   const auto message = decode_state(payload);
   if (phase_ != Phase::state || !waiting_ || tag != tag_ || !message || message->offset != state_.size())
     return;
-  waiting_ = false;
-  if (message->total_bytes == 0) {
-    not_before_ = group_.context.now + kNoCheckpointYet;
-    return;
-  }
+  count_response(message->part.size());
+  if (message->total_bytes == 0) return throttle_.delay_until(group_.context.now + kNoCheckpointYet);
   state_.insert(state_.end(), message->part.begin(), message->part.end());
   if (state_.size() < message->total_bytes) return;
   const std::size_t size = checkpoint_size(state_);  // the state file follows
@@ -157,47 +147,103 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
   phase_ = Phase::draining;
 }
 
-// Creates and deletes partitions to match the checkpoint. A partition that ends before the leader's first
-// offset restarts at that offset.
+// A partition that ends before the leader's first offset restarts at that offset.
 void SnapshotFetch::begin_records() {
   phase_ = Phase::records;
+  saved_at_ = group_.context.now;
+  group_.copied_members = checkpoint_.configuration;
   neighbours_.checkpointer.state().forget_changes();
   group_.tail_cache.dissolve_all(group_.partitions.list());
-  std::vector<PartitionId> gone;
-  for (const Partition* partition : group_.partitions.list()) {
-    const auto named = [&](const CheckpointPartition& record) {
-      return record.identity.id == partition->id();
-    };
-    if (std::none_of(checkpoint_.partitions.begin(), checkpoint_.partitions.end(), named))
-      gone.push_back(partition->id());
-  }
-  for (const PartitionId id : gone) neighbours_.applier.delete_partition(id, checkpoint_.through);
+  match_partitions();
   for (const CheckpointPartition& record : checkpoint_.partitions) {
-    if (group_.partitions.find(record.identity.id) == nullptr)
-      neighbours_.applier.create_partition(record.identity);
-    store::PartitionLog& log = group_.partitions.find(record.identity.id)->log();
-    const Offset first =
-        record.state.segments.empty() ? record.state.next_offset : record.state.segments.front().base_offset;
+    store::PartitionLog& log = log_of(record);
+    const Offset first = first_offset(record.state);
     const Offset next = log.next_offset();
     // Refetch the whole partition if it ends within the leader's compacted range, where tombstones for local
     // records may be gone, or if it may contain aborted records that the leader no longer lists.
     const Offset cleaned = std::max(log.compacted_until(), record.state.log_start_offset);
-    const bool anew = next < record.state.compacted_until || cleaned < aborted_forgotten_until(record.memory);
-    if (next < first) {
-      log.skip_to(first);
-    } else if (next > first && anew) {
-      log.start_over(first);
+    if (next < first) log.skip_to(first);
+    if (next <= first) {
+      from_its_beginning_.insert(record.identity.id);
+    } else if (next < record.state.compacted_until || cleaned < aborted_forgotten_until(record.memory)) {
+      outdated_.insert(record.identity.id);
     }
-    if (next <= first || anew) from_its_beginning_.insert(record.identity.id);
   }
+}
+
+// Creates and deletes partitions to match the checkpoint. An earlier fetch from another leader may have
+// created a partition that is newer than this checkpoint. That one stays, because the Raft log creates it.
+void SnapshotFetch::match_partitions() {
+  std::set<PartitionId> gone;
+  for (const Partition* partition : group_.partitions.list()) {
+    if (partition->id() <= checkpoint_.partition_max || partition->memory().through > checkpoint_.through)
+      gone.insert(partition->id());
+  }
+  for (const CheckpointPartition& record : checkpoint_.partitions) gone.erase(record.identity.id);
+  for (const PartitionId id : gone) neighbours_.applier.delete_partition(id, checkpoint_.through);
+  for (const CheckpointPartition& record : checkpoint_.partitions) {
+    if (group_.partitions.find(record.identity.id) == nullptr)
+      neighbours_.applier.create_partition(record.identity);
+  }
+}
+
+std::uint32_t SnapshotFetch::fetch_records() {
+  const bool within_batch = batch_bytes_ > 0;
+  if (!within_batch && records_used_ < records_.size()) {
+    append_some();
+    return 1;
+  }
+  if (!next_partition()) {
+    phase_ = Phase::ids;
+    return 1;
+  }
+  if (!within_batch && save_progress()) return 1;
+  const CheckpointPartition& record = checkpoint_.partitions[cursor_];
+  if (outdated_.contains(record.identity.id)) {
+    if (!log_of(record).idle()) return 0;
+    start_over(record);
+    return 1;
+  }
+  const auto have = static_cast<std::uint32_t>(within_batch ? records_.size() : 0);
+  return request(kSnapshotRecordsRequest,
+                 SnapshotRecordsRequest{record.identity.id, log_of(record).next_offset(), have});
+}
+
+void SnapshotFetch::start_over(const CheckpointPartition& record) {
+  const PartitionId id = record.identity.id;
+  outdated_.erase(id);
+  from_its_beginning_.insert(id);
+  old_ends_[id] = log_of(record).next_offset();
+  log_of(record).start_over(first_offset(record.state));
+}
+
+// Starts a checkpoint if one is due. Its files must reach its Raft index, so a partition that has started
+// over must first pass its old end. The term must be durable, or a restarted replica would count as new.
+bool SnapshotFetch::save_progress() {
+  const RaftGroupContext& context = group_.context;
+  if (context.now - saved_at_ < context.options.checkpoint_interval ||
+      checkpoint_.level < kLevelOfSavedProgress || group_.log.core().durable_hard_state().term == Term(0))
+    return false;
+  const auto passed = [&](const auto& old) {
+    return group_.partitions.find(old.first)->log().next_offset() >= old.second;
+  };
+  if (!std::ranges::all_of(old_ends_, passed)) return false;
+  old_ends_.clear();
+  for (const CheckpointPartition& record : checkpoint_.partitions) {
+    log_of(record).keep_new();
+    adopt_compaction(record);
+  }
+  neighbours_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
+  saved_at_ = context.now;
+  if (!neighbours_.checkpointer.save_progress()) return false;
+  phase_ = Phase::saving;
+  return true;
 }
 
 // Copies the leader's compaction offsets, which this node needs when it serves a snapshot itself.
 void SnapshotFetch::adopt_compaction(const CheckpointPartition& record) const {
   if (!from_its_beginning_.contains(record.identity.id)) return;
-  group_.partitions.find(record.identity.id)
-      ->log()
-      .set_compacted(record.state.compacted_until, record.state.tombstones_until);
+  log_of(record).set_compacted(record.state.compacted_until, record.state.tombstones_until);
 }
 
 bool SnapshotFetch::files_are_idle() const {
@@ -210,7 +256,7 @@ bool SnapshotFetch::files_are_idle() const {
 bool SnapshotFetch::next_partition() {
   for (; cursor_ < checkpoint_.partitions.size(); ++cursor_) {
     const CheckpointPartition& record = checkpoint_.partitions[cursor_];
-    if (group_.partitions.find(record.identity.id)->log().next_offset() < record.state.next_offset)
+    if (log_of(record).next_offset() < record.state.next_offset || outdated_.contains(record.identity.id))
       return true;
   }
   return false;
@@ -220,10 +266,9 @@ void SnapshotFetch::on_records(ByteView payload, std::uint64_t tag) {
   if (phase_ != Phase::records || !waiting_ || tag != tag_) return;
   const auto message = decode_records(payload);
   const CheckpointPartition& record = checkpoint_.partitions[cursor_];
-  if (!message || message->partition != record.identity.id ||
-      message->offset != group_.partitions.find(record.identity.id)->log().next_offset())
+  if (!message || message->partition != record.identity.id || message->offset != log_of(record).next_offset())
     return;
-  waiting_ = false;
+  count_response(message->records.size());
   if (message->code != Errc::ok)
     return give_up("the leader no longer has the records that its checkpoint refers to");
   if (batch_bytes_ == 0) records_.clear();
@@ -231,17 +276,12 @@ void SnapshotFetch::on_records(ByteView payload, std::uint64_t tag) {
   records_used_ = 0;
   const bool more = records_.size() < message->batch_bytes && !message->records.empty();
   batch_bytes_ = more ? message->batch_bytes : 0;
-  bytes_fetched_ += message->records.size();
-  // Throttle the fetch to leave bandwidth for clients.
-  not_before_ =
-      group_.context.now + static_cast<Nanos>(message->records.size() * static_cast<std::uint64_t>(kSecond) /
-                                              group_.context.options.recovery_bytes_per_second);
 }
 
 // Appends the next batches. They were validated when produced, so check only framing, checksum and offsets.
 void SnapshotFetch::append_some() {
   const CheckpointPartition& record = checkpoint_.partitions[cursor_];
-  store::PartitionLog& log = group_.partitions.find(record.identity.id)->log();
+  store::PartitionLog& log = log_of(record);
   batches_.clear();
   Offset next = log.next_offset();
   while (records_used_ < records_.size() && batches_.size() < store::kAppendBatchesMax) {
@@ -279,84 +319,31 @@ void SnapshotFetch::on_appended(Errc code) {
   if (code == Errc::ok) return;
   records_.clear();
   records_used_ = 0;
-  if (code == Errc::no_space) return give_up("the local disk is full");
+  if (code == Errc::no_space) return give_up(kLocalDiskIsFull);
   group_.context.fail("writing segments of a snapshot in " + group_.context.options.data_directory +
                       " failed (" + std::string(to_string(code)) + "); check the device, then restart");
 }
 
-// Starts fetching the leader's deduplication windows and event id files, which replace the local ones.
-void SnapshotFetch::begin_ids() {
-  phase_ = Phase::ids;
-  for (const CheckpointPartition& record : checkpoint_.partitions) {
-    const auto section = event_ids_section(record.memory);
-    if (!section) continue;
-    auto ids = std::make_unique<PartitionIds>();
-    if (!ids->window.load(*section)) return give_up("the leader's list of event ids cannot be decoded");
-    for (const dedup::Window::File& file : ids->window.files())
-      id_files_.push_back({record.identity.id, file});
-    windows_[record.identity.id] = std::move(ids);
+std::uint32_t SnapshotFetch::fetch_ids() {
+  if (const auto next = ids_.advance()) return request(kSnapshotIdsRequest, *next);
+  if (!ids_.failure().empty()) {
+    give_up(ids_.failure());
+  } else if (ids_.done()) {
+    install();
   }
+  return 1;
 }
 
 void SnapshotFetch::on_ids(ByteView payload, std::uint64_t tag) {
   if (phase_ != Phase::ids || !waiting_ || tag != tag_) return;
   const auto message = decode_ids(payload);
-  const IdFile& next = id_files_.back();
-  if (!message || message->asked.partition != next.partition ||
-      message->asked.generation != next.file.generation || message->asked.position != id_position_)
-    return;
-  waiting_ = false;
-  if (message->code != Errc::ok || message->entries.empty())
-    return give_up("the leader no longer has the event ids that its checkpoint refers to");
-  const std::size_t wanted = std::size_t{next.file.entries - id_position_} * dedup::kEntryBytes;
-  const ByteView entries = message->entries.first(std::min(wanted, message->entries.size()));
-  windows_.at(next.partition)->window.load_entries(next.file.generation, entries);
-  IdFiles& files = group_.derived_state.ids().files();
-  keep_ids(next, entries);
-  id_position_ += static_cast<std::uint32_t>(entries.size() / dedup::kEntryBytes);
-  bytes_fetched_ += entries.size();
-  not_before_ = group_.context.now + static_cast<Nanos>(entries.size() * static_cast<std::uint64_t>(kSecond) /
-                                                        group_.context.options.recovery_bytes_per_second);
-  if (id_position_ == next.file.entries) {
-    const bool whole = windows_.at(next.partition)->window.finish_loading(next.file.generation);
-    id_files_.pop_back();
-    id_position_ = 0;
-    if (!whole) return give_up("the leader's event ids do not match its checkpoint");
-  }
-  writing_ids_ = true;
-  files.write([](void* context, Errc code) { static_cast<SnapshotFetch*>(context)->on_ids_written(code); },
-              this);
+  if (message && ids_.take(*message)) count_response(message->entries.size());
 }
 
-// Copies the ids, because the message buffer does not outlive the write.
-void SnapshotFetch::keep_ids(const IdFile& file, ByteView entries) {
-  constexpr std::size_t kChunkBytes = dedup::EntryChunk::kEntries * dedup::kEntryBytes;
-  std::uint64_t file_offset = std::uint64_t{id_position_} * dedup::kEntryBytes;
-  while (!entries.empty()) {
-    const ByteView some = entries.first(std::min(kChunkBytes, entries.size()));
-    auto chunk = std::make_shared_for_overwrite<dedup::EntryChunk>();
-    std::memcpy(&(*chunk)[0], some.data(), some.size());
-    const ByteView kept = chunk->bytes(0, static_cast<std::uint32_t>(some.size() / dedup::kEntryBytes));
-    group_.derived_state.ids().files().add(file.partition, {.generation = file.file.generation,
-                                                            .file_offset = file_offset,
-                                                            .chunk = std::move(chunk),
-                                                            .bytes = kept});
-    file_offset += some.size();
-    entries = entries.subspan(some.size());
-  }
-}
-
-void SnapshotFetch::on_ids_written(Errc code) {
-  writing_ids_ = false;
-  if (code == Errc::ok) return;
-  if (code == Errc::no_space) return give_up("the local disk is full");
-  group_.context.fail("writing event ids of a snapshot in " + group_.context.options.data_directory +
-                      " failed (" + std::string(to_string(code)) + "); check the device, then restart");
-}
-
-// Adopts the checkpoint's state once all records are in the files.
-void SnapshotFetch::finish_records() {
+// Adopts the checkpoint's state once all records and event ids are in the files.
+void SnapshotFetch::install() {
   phase_ = Phase::checkpoint;
+  neighbours_.checkpointer.state().forget_changes();
   neighbours_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
   if (Status status = group_.context.state_machines.load(checkpoint_); !status)
     return give_up("the leader's metadata cannot be decoded");
@@ -371,7 +358,7 @@ void SnapshotFetch::finish_records() {
   const std::vector<ForgottenIds> before = group_.derived_state.ids().live();
   if (Status status = group_.derived_state.load(checkpoint_, "of the leader"); !status)
     return group_.context.fail(status.error().message);
-  for (auto& [partition, ids] : windows_) group_.partitions.find(partition)->memory().ids = std::move(ids);
+  ids_.install();
   const std::vector<ForgottenIds> after = group_.derived_state.ids().live();
   for (const ForgottenIds& ids : before) {
     if (std::find(after.begin(), after.end(), ids) == after.end()) neighbours_.checkpointer.forget(ids);
@@ -392,6 +379,7 @@ void SnapshotFetch::give_up(std::string_view why) {  // `why` must have static l
     adopt_offsets(*partition, record.state.log_start_offset);
   }
   why_ = why;
+  waiting_ = false;
   phase_ = Phase::ended;
 }
 

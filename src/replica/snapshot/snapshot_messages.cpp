@@ -1,5 +1,6 @@
 #include "snapshot_messages.h"
 
+#include "esc/base/fields.h"
 #include "esc/dedup/generation.h"
 
 namespace esc::replica {
@@ -14,6 +15,10 @@ SnapshotIdsRequest read_ids_request(ByteReader& reader) {
 }
 
 }  // namespace
+
+void encode(const CopyLimits& message, ByteWriter& writer) {
+  write_fields(writer, message);
+}
 
 void encode(const SnapshotStateRequest& message, ByteWriter& writer) {
   writer.number(message.offset);
@@ -50,6 +55,14 @@ void encode(const SnapshotIds& message, ByteWriter& writer) {
   encode(message.asked, writer);
   writer.number(static_cast<std::uint8_t>(message.code == Errc::ok ? 0 : 1));
   writer.blob(message.entries);
+}
+
+std::optional<CopyLimits> decode_copy_limits(ByteView bytes) {
+  ByteReader reader(bytes);
+  const auto message = read_fields<CopyLimits>(reader);
+  if (!reader.at_end() || message.priority > CopyPriority::blocking || message.bytes_per_second == 0)
+    return std::nullopt;
+  return message;
 }
 
 std::optional<SnapshotStateRequest> decode_state_request(ByteView bytes) {

@@ -5,8 +5,10 @@
 #include <optional>
 
 #include "esc/base/byte_codec.h"
+#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
+#include "esc/replica/copy_claim.h"
 
 namespace esc::replica {
 
@@ -22,6 +24,9 @@ inline constexpr std::uint16_t kLeadRequest = 8;   // no payload; the tag gives 
 // Kind 9 is kPayloadPart, which payload_parts.h defines.
 inline constexpr std::uint16_t kMemberClock =
     10;  // the sender's wall clock and expiry clock, as i64 milliseconds (timekeeper.h)
+// Kinds 11 and 12 belong to the datagram path of the peer module.
+inline constexpr std::uint16_t kCopyLimitsRequest = 13;  // no payload
+inline constexpr std::uint16_t kCopyLimits = 14;
 inline constexpr std::uint16_t kFirstKindAbove = 64;
 
 // The values of a kLeadRequest's tag. They give the reason why a follower requests leadership.
@@ -65,7 +70,10 @@ struct SnapshotIdsRequest {
   PartitionId partition;
   std::uint64_t generation = 0;
   std::uint32_t position = 0;
+  bool operator==(const SnapshotIdsRequest&) const = default;
 };
+
+inline constexpr std::size_t kSnapshotIdsMax = 20'000;  // entries per response
 
 struct SnapshotIds {
   SnapshotIdsRequest asked;
@@ -73,12 +81,29 @@ struct SnapshotIds {
   ByteView entries;      // complete entries only
 };
 
+inline constexpr FeatureLevel kLevelOfCopyLimits{4};
+
+// The limits that the leader sets for a member's snapshot fetch.
+struct CopyLimits {
+  CopyPriority priority = CopyPriority::routine;
+  std::uint64_t bytes_per_second = 0;  // never 0
+
+  // Returns the time that the rate limit allots to a message.
+  [[nodiscard]] Nanos time_for(std::uint32_t bytes) const {
+    if (priority == CopyPriority::blocking) return 0;
+    return static_cast<Nanos>(bytes * static_cast<std::uint64_t>(kSecond) / bytes_per_second);
+  }
+  static void describe(auto& fields, auto& self) { fields(self.priority, self.bytes_per_second); }
+};
+
+void encode(const CopyLimits& message, ByteWriter& writer);
 void encode(const SnapshotStateRequest& message, ByteWriter& writer);
 void encode(const SnapshotState& message, ByteWriter& writer);
 void encode(const SnapshotRecordsRequest& message, ByteWriter& writer);
 void encode(const SnapshotRecords& message, ByteWriter& writer);
 void encode(const SnapshotIdsRequest& message, ByteWriter& writer);
 void encode(const SnapshotIds& message, ByteWriter& writer);
+[[nodiscard]] std::optional<CopyLimits> decode_copy_limits(ByteView bytes);
 [[nodiscard]] std::optional<SnapshotStateRequest> decode_state_request(ByteView bytes);
 [[nodiscard]] std::optional<SnapshotState> decode_state(ByteView bytes);
 [[nodiscard]] std::optional<SnapshotRecordsRequest> decode_records_request(ByteView bytes);

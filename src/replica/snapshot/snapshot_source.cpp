@@ -12,11 +12,99 @@ namespace esc::replica {
 namespace {
 
 constexpr std::size_t kPartBytes = 512 * kKiB;
+constexpr std::size_t kReadBytesMin = 128 * kKiB;
 constexpr std::size_t kMessageOverhead = 64;
 constexpr Nanos kHoldFor = 5 * kSecond;  // how long the WAL is retained after a fetcher's last request
-constexpr std::size_t kIdsBytes = 20'000 * dedup::kEntryBytes;
+// How long a fetcher keeps the node's slot for outgoing copies after its next request is due.
+constexpr Nanos kSlotKeptFor = kSecond;
+constexpr Nanos kAliveWithin = kSecond;
+constexpr Nanos kSampleMin = 200 * kMillisecond;
 
 }  // namespace
+
+SnapshotSource::SnapshotSource(RaftGroupState& group, Checkpointer& checkpointer,
+                               const std::unique_ptr<Peers>& peers)
+    : group_(group),
+      checkpointer_(checkpointer),
+      peers_(peers),
+      id_reader_(group.context.env.disk),
+      sampled_at_(group.context.now) {}
+
+void SnapshotSource::on_limits_request(NodeId from) {
+  const RaftGroupContext& context = group_.context;
+  if (const Nanos elapsed = context.now - sampled_at_; elapsed >= kSampleMin) {
+    const std::uint64_t appended = context.stats.bytes_appended;
+    write_rate_ = (appended - std::exchange(sampled_bytes_, appended)) * 1000 /
+                  static_cast<std::uint64_t>(elapsed / kMillisecond);
+    sampled_at_ = context.now;
+  }
+  if (group_.log.core().is_leader()) limits_.set(from, {kCopyLimits, 0}, limits_for(from));
+}
+
+// A link queues only one message of this module at a time. A dropped response would stall the fetcher until
+// its timeout.
+std::uint32_t SnapshotSource::do_work() {
+  std::uint32_t work = 0;
+  for (Response* const response : {&limits_, &response_}) {
+    if (response->payload.empty() ||
+        !peers_->queue_service(response->to, response->service, response->payload))
+      continue;
+    response->payload.clear();
+    ++work;
+  }
+  return work;
+}
+
+// Each round copies what was written during the previous one. At twice the write rate, it takes half as long.
+CopyLimits SnapshotSource::limits_for(NodeId member) const {
+  const std::uint64_t extra = std::max(group_.context.options.copy_bytes_per_second, write_rate_);
+  return {priority_of(member), write_rate_ + extra};
+}
+
+CopyPriority SnapshotSource::priority_of(NodeId member) const {
+  const raft::Core& core = group_.log.core();
+  if (!core.is_leader()) return CopyPriority::routine;
+  const raft::Configuration& members = core.configuration();
+  const auto replicates = [&](const raft::Progress& peer) {
+    return peer.node != member && members.is_voter(peer.node) &&
+           peer.state == raft::ProgressState::replicate &&
+           group_.context.now - peer.last_contact <= kAliveWithin;
+  };
+  const std::size_t working = 1 + static_cast<std::size_t>(std::ranges::count_if(core.peers(), replicates));
+  if (members.is_voter(member))
+    return working < members.majority() ? CopyPriority::blocking : CopyPriority::voter;
+  // An even number of voters remains when one of them has been replaced by a learner.
+  const bool complete = working == members.voters.size() && working >= 3 && working % 2 == 1;
+  return complete ? CopyPriority::routine : CopyPriority::repair;
+}
+
+// Drops the request if another is in progress or this node sends a copy to another node. The sender retries.
+bool SnapshotSource::admit(NodeId from, std::uint64_t tag, bool begins) {
+  if (busy()) return false;
+  const CopyLimits limits = limits_for(from);
+  const Nanos now = group_.context.now;
+  const CopyClaim claim{.direction = CopyDirection::out,
+                        .holder = from.value(),
+                        .priority = limits.priority,
+                        .now = now,
+                        .until = now + limits.time_for(peers_->message_bytes_max(from)) + kSlotKeptFor};
+  if (!group_.context.owner.claim_copy(claim)) return false;
+  to_ = from;
+  tag_ = tag;
+  read_bytes_ = read_size(from, limits);
+  note(from, begins);
+  return true;
+}
+
+// A large read delays the producers on this core, and a small one cannot reach the rate on a slow network.
+// The size is therefore a little less than the rate allows since the fetcher's previous request.
+std::size_t SnapshotSource::read_size(NodeId from, const CopyLimits& limits) const {
+  const auto* const fetcher = std::ranges::find(fetchers_, from, &Fetcher::node);
+  if (fetcher == fetchers_.end() || limits.priority == CopyPriority::blocking) return SIZE_MAX;
+  const double seconds = static_cast<double>(group_.context.now - fetcher->asked_at) / kSecond;
+  const auto allowed = static_cast<std::size_t>(0.9 * seconds * static_cast<double>(limits.bytes_per_second));
+  return std::max({kReadBytesMin, batch_bytes_, allowed});
+}
 
 // Sizes the buffer for one message.
 void SnapshotSource::reserve_buffer() {
@@ -60,20 +148,17 @@ Index SnapshotSource::holds() const {
   return held;
 }
 
-// A request that arrives while another is in progress is dropped, and its sender retries.
 void SnapshotSource::on_state_request(NodeId from, std::uint64_t tag, ByteView payload) {
   const auto request = decode_state_request(payload);
-  if (!request || busy()) return;
-  to_ = from;
-  tag_ = tag;
+  if (!request || !admit(from, tag, request->offset == 0)) return;
   state_offset_ = request->offset;
-  note(from, state_offset_ == 0);
   if (state_offset_ == 0) return load_checkpoint();
   send_state();
 }
 
 void SnapshotSource::load_checkpoint() {
   checkpoint_.clear();
+  batch_bytes_ = 0;
   if (checkpointer_.covered() == Index(0)) return send_state();
   state_file_.reset();
   open_file(Checkpointer::path(group_.context.options.data_directory));
@@ -148,21 +233,15 @@ void SnapshotSource::send_state() {
   const std::size_t part =
       std::min<std::size_t>(kPartBytes, peers_->message_bytes_max(to_) - kMessageOverhead);
   const std::size_t bytes = std::min(part, checkpoint_.size() - state_offset_);
-  out_.clear();
-  ByteWriter writer(out_);
-  encode(
-      SnapshotState{checkpoint_.size(), state_offset_, ByteView(checkpoint_).subspan(state_offset_, bytes)},
-      writer);
-  reply(kSnapshotState);
+  response_.set(
+      to_, {kSnapshotState, tag_},
+      SnapshotState{checkpoint_.size(), state_offset_, ByteView(checkpoint_).subspan(state_offset_, bytes)});
 }
 
 void SnapshotSource::on_records_request(NodeId from, std::uint64_t tag, ByteView payload) {
   const auto request = decode_records_request(payload);
-  if (!request || busy()) return;
-  to_ = from;
-  tag_ = tag;
+  if (!request || !admit(from, tag, false)) return;
   request_ = *request;
-  note(from, false);
   Partition* const partition = group_.partitions.find(request_.partition);
   // Serve from the start of the files, even if the log start offset is inside a segment.
   const bool held = partition != nullptr && request_.offset < partition->log().next_offset();
@@ -179,7 +258,7 @@ void SnapshotSource::read_records() {
   phase_ = Phase::records;
   read_ = {};
   read_.offset = request_.offset;
-  read_.buffer = buffer_;
+  read_.buffer = ByteSpan(buffer_).first(std::min(read_bytes_, buffer_.size()));
   read_.deleted_too = true;
   read_.background = true;
   read_.context = this;
@@ -198,9 +277,10 @@ void SnapshotSource::on_records(Errc code) {
     group_.context.report_damage(partition == nullptr ? "a partition that is being deleted"
                                                       : partition->log().last_error());
   }
-  if (code == Errc::ok && read_.first_batch_bytes > buffer_.size() &&
+  if (code == Errc::ok && read_.first_batch_bytes > read_.buffer.size() &&
       group_.partitions.find(request_.partition) != nullptr) {
-    buffer_ = std::vector<std::byte>(read_.first_batch_bytes);
+    read_bytes_ = batch_bytes_ = read_.first_batch_bytes;
+    if (buffer_.size() < read_bytes_) buffer_ = std::vector<std::byte>(read_bytes_);
     return read_records();
   }
   if (code == Errc::ok && read_.bytes.size() > peers_->message_bytes_max(to_) - kMessageOverhead) {
@@ -223,64 +303,27 @@ void SnapshotSource::respond_with_part() {
 }
 
 void SnapshotSource::respond_with_records(Errc code, ByteView records, std::uint32_t batch_bytes) {
-  out_.clear();
-  ByteWriter writer(out_);
-  encode(SnapshotRecords{request_.partition, request_.offset, code, records, batch_bytes}, writer);
-  reply(kSnapshotRecords);
-}
-
-void SnapshotSource::on_ids_request(NodeId from, std::uint64_t tag, ByteView payload) {
-  const auto request = decode_ids_request(payload);
-  if (!request || busy()) return;
-  to_ = from;
-  tag_ = tag;
-  ids_request_ = *request;
-  note(from, false);
-  ids_error_ = Errc::ok;
-  phase_ = Phase::ids;
-  path_ = group_.derived_state.ids().files().path(request->partition, request->generation);
-  op_ = io::DiskOp{};
-  op_.kind = io::DiskOp::Kind::open;
-  op_.path = path_.c_str();
-  op_.context = this;
-  op_.done = [](io::DiskOp& op) { static_cast<SnapshotSource*>(op.context)->on_ids_step(); };
-  group_.context.env.disk.submit(op_);
+  response_.set(to_, {kSnapshotRecords, tag_},
+                SnapshotRecords{request_.partition, request_.offset, code, records, batch_bytes});
 }
 
 // The file may have more ids than the checkpoint counts. The fetcher ignores them.
-void SnapshotSource::on_ids_step() {
-  if (ids_error_ == Errc::ok) ids_error_ = op_.error;
-  switch (op_.kind) {
-    case io::DiskOp::Kind::open:
-      if (ids_error_ != Errc::ok) break;
-      file_ = op_.file;
-      reserve_buffer();
-      op_.kind = io::DiskOp::Kind::read;
-      op_.offset = std::uint64_t{ids_request_.position} * dedup::kEntryBytes;
-      op_.buffer = ByteSpan(buffer_).first(std::min(kIdsBytes, buffer_.size()) / dedup::kEntryBytes *
-                                           dedup::kEntryBytes);
-      return group_.context.env.disk.submit(op_);
-    case io::DiskOp::Kind::read:
-      ids_bytes_ = op_.transferred / dedup::kEntryBytes * dedup::kEntryBytes;
-      op_.kind = io::DiskOp::Kind::close;
-      op_.file = file_;
-      return group_.context.env.disk.submit(op_);
-    default: break;
-  }
+void SnapshotSource::on_ids_request(NodeId from, std::uint64_t tag, ByteView payload) {
+  const auto request = decode_ids_request(payload);
+  if (!request || !admit(from, tag, false)) return;
+  phase_ = Phase::ids;
+  reserve_buffer();
+  const std::size_t count = std::min(kSnapshotIdsMax, buffer_.size() / dedup::kEntryBytes);
+  id_reader_.read({.path = group_.derived_state.ids().files().path(request->partition, request->generation),
+                   .position = request->position,
+                   .buffer = ByteSpan(buffer_).first(count * dedup::kEntryBytes),
+                   .done = [this, asked = *request](ByteView entries) { respond_with_ids(asked, entries); }});
+}
+
+void SnapshotSource::respond_with_ids(const SnapshotIdsRequest& request, ByteView entries) {
   phase_ = Phase::idle;
-  const bool ok = ids_error_ == Errc::ok && ids_bytes_ > 0;
-  respond_with_ids(ok ? Errc::ok : Errc::not_found, ok ? ByteView(buffer_).first(ids_bytes_) : ByteView{});
-}
-
-void SnapshotSource::respond_with_ids(Errc code, ByteView entries) {
-  out_.clear();
-  ByteWriter writer(out_);
-  encode(SnapshotIds{ids_request_, code, entries}, writer);
-  reply(kSnapshotIds);
-}
-
-void SnapshotSource::reply(std::uint16_t kind) {
-  static_cast<void>(peers_->queue_service(to_, {kind, tag_}, out_));  // the fetcher retries if this is lost
+  response_.set(to_, {kSnapshotIds, tag_},
+                SnapshotIds{request, entries.empty() ? Errc::not_found : Errc::ok, entries});
 }
 
 }  // namespace esc::replica

@@ -14,7 +14,9 @@
 #include <vector>
 
 #include "../log/checkpoint_format.h"
+#include "../memory/id_file_reader.h"
 #include "esc/io/disk.h"
+#include "esc/peer/links.h"
 #include "esc/raft/config.h"
 #include "esc/store/partition_log.h"
 #include "snapshot_messages.h"
@@ -27,9 +29,11 @@ class Peers;
 
 class SnapshotSource {
  public:
-  SnapshotSource(RaftGroupState& group, Checkpointer& checkpointer, const std::unique_ptr<Peers>& peers)
-      : group_(group), checkpointer_(checkpointer), peers_(peers) {}
+  SnapshotSource(RaftGroupState& group, Checkpointer& checkpointer, const std::unique_ptr<Peers>& peers);
 
+  // Queues the responses that are ready.
+  std::uint32_t do_work();
+  void on_limits_request(NodeId from);
   void on_state_request(NodeId from, std::uint64_t tag, ByteView payload);
   void on_records_request(NodeId from, std::uint64_t tag, ByteView payload);
   void on_ids_request(NodeId from, std::uint64_t tag, ByteView payload);
@@ -45,6 +49,20 @@ class SnapshotSource {
  private:
   enum class Phase : std::uint8_t { idle, opening, reading, closing, records, ids };
 
+  struct Response {
+    NodeId to;
+    peer::Service service;
+    std::vector<std::byte> payload;  // empty once it is queued
+
+    void set(NodeId node, peer::Service kind_and_tag, const auto& message) {
+      to = node;
+      service = kind_and_tag;
+      payload.clear();
+      ByteWriter writer(payload);
+      encode(message, writer);
+    }
+  };
+
   struct Fetcher {
     NodeId node;
     Index index;  // index of the checkpoint that the member received
@@ -53,6 +71,10 @@ class SnapshotSource {
     std::uint64_t compactions = 0;
   };
 
+  [[nodiscard]] CopyPriority priority_of(NodeId member) const;
+  [[nodiscard]] CopyLimits limits_for(NodeId member) const;
+  [[nodiscard]] bool admit(NodeId from, std::uint64_t tag, bool begins);
+  [[nodiscard]] std::size_t read_size(NodeId from, const CopyLimits& limits) const;
   void note(NodeId from, bool begins);
   [[nodiscard]] bool fits_checkpoint_of(NodeId fetcher, const store::PartitionLog& log) const;
   void reserve_buffer();
@@ -65,9 +87,7 @@ class SnapshotSource {
   void on_records(Errc code);
   void respond_with_records(Errc code, ByteView records, std::uint32_t batch_bytes = 0);
   void respond_with_part();
-  void on_ids_step();
-  void respond_with_ids(Errc code, ByteView entries);
-  void reply(std::uint16_t kind);
+  void respond_with_ids(const SnapshotIdsRequest& request, ByteView entries);
 
   RaftGroupState& group_;
   Checkpointer& checkpointer_;
@@ -75,7 +95,8 @@ class SnapshotSource {
   Phase phase_ = Phase::idle;
   NodeId to_;
   std::uint64_t tag_ = 0;
-  std::vector<std::byte> out_;
+  Response response_;
+  Response limits_;
 
   std::string path_;
   io::DiskOp op_;
@@ -85,16 +106,21 @@ class SnapshotSource {
   std::uint64_t state_offset_ = 0;
 
   SnapshotRecordsRequest request_;
-  SnapshotIdsRequest ids_request_;
-  Errc ids_error_ = Errc::ok;
-  std::size_t ids_bytes_ = 0;
+  IdFileReader id_reader_;
   store::ReadOp read_;
+  std::size_t read_bytes_ = 0;   // the size of the next read of records
+  std::size_t batch_bytes_ = 0;  // the last batch that did not fit into a read
   // The oversized batch in buffer_ that is being sent in parts.
   PartitionId long_partition_;
   Offset long_offset_{-1};
   ByteView long_batch_;
   FixedVector<Fetcher, raft::kPeersMax> fetchers_;
   std::vector<std::byte> buffer_;
+
+  // The rate at which this leader appended batches between the last two samples, in bytes per second.
+  std::uint64_t write_rate_ = 0;
+  Nanos sampled_at_;
+  std::uint64_t sampled_bytes_ = 0;
 };
 
 }  // namespace esc::replica

@@ -17,13 +17,14 @@ constexpr Nanos kFetchPauseMax = 10 * kSecond;
 }  // namespace
 
 Snapshots::Snapshots(RaftGroupState& group, const SnapshotNeighbours& neighbours)
-    : group_(group), neighbours_(neighbours) {}
+    : group_(group), neighbours_(neighbours), throttle_(group, neighbours.peers) {}
 Snapshots::~Snapshots() = default;
 
 void Snapshots::begin(const raft::SnapshotRequest& request) {
   ESC_ASSERT_MSG(fetch_ == nullptr, "one snapshot at a time");
   const RaftGroupContext& context = group_.context;
-  fetch_ = std::make_unique<SnapshotFetch>(group_, neighbours_, request, context.now + pause_);
+  throttle_.delay_until(context.now + pause_);
+  fetch_ = std::make_unique<SnapshotFetch>(group_, neighbours_, throttle_, request);
   if (pause_ == 0)
     context.logger.info("snapshot_fetch",
                         {{"group", context.options.id}, {"from", request.from}, {"index", request.index}});
@@ -31,7 +32,11 @@ void Snapshots::begin(const raft::SnapshotRequest& request) {
 }
 
 std::uint32_t Snapshots::do_work(Nanos now) {
-  if (fetch_ == nullptr) return 0;
+  if (fetch_ == nullptr) {
+    if (throttle_.holds_slot() && group_.caught_up()) throttle_.release(now);
+    return 0;
+  }
+  throttle_.refresh_limits(now);
   const std::uint32_t work = fetch_->do_work(now);
   if (!fetch_->ended() || !fetch_->quiet()) return work;
   give_up();
@@ -74,6 +79,7 @@ void Snapshots::installed() {
 
 void Snapshots::end(const raft::SnapshotDone& done) {
   fetch_.reset();
+  throttle_.on_fetch_ended(group_.context.now);
   group_.log.snapshot_ended(done);
   neighbours_.applier.apply_deferred();
 }

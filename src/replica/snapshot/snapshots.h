@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "esc/raft/core.h"
+#include "fetch_throttle.h"
 #include "snapshot_neighbours.h"
 
 namespace esc::replica {
@@ -28,6 +29,7 @@ class Snapshots {
 
   // Returns the fetch in progress, or null.
   [[nodiscard]] SnapshotFetch* fetch() { return fetch_.get(); }
+  [[nodiscard]] FetchThrottle& throttle() { return throttle_; }
   [[nodiscard]] bool fetching() const { return fetch_ != nullptr; }
   // Returns true while the segment files may contain fetched batches that the local Raft log does not cover
   // yet. During that time, the replica must not apply entries or start a regular checkpoint.
@@ -41,6 +43,7 @@ class Snapshots {
 
   RaftGroupState& group_;
   SnapshotNeighbours neighbours_;
+  FetchThrottle throttle_;
   std::unique_ptr<SnapshotFetch> fetch_;
   // `failing_` is the reason (a static string) why the last fetch failed, and `failing_from_` is the node
   // that served it. `pause_` is the delay before the next fetch. If a fetch fails again for the same reason,

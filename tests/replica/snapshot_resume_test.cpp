@@ -1,0 +1,170 @@
+// A snapshot fetch does not request what the replica already has.
+#include "../store/keyed.h"
+#include "cluster_world.h"
+#include "esc/replica/forced_reconfiguration.h"
+
+namespace esc::replica::test {
+namespace {
+
+class SnapshotResume : public testing::Test {
+ protected:
+  static constexpr std::uint64_t kRate = 64 * kKiB;
+
+  void SetUp() override {
+    for (const auto& node : world_.nodes) {
+      node->options.copy_bytes_per_second = kRate;
+      node->options.retention_interval = 50 * kMillisecond;
+    }
+    world_.boot_all();
+    ASSERT_TRUE(world_.run_until([&] { return world_.whole(); }));
+    world_.leader()->group->raise_level(kFeatureLevelMax);
+    ASSERT_NO_FATAL_FAILURE(create_partition(world_));
+    away_ = &world_.node(world_.leader()->number % 3 + 1);
+  }
+  // Appends 400 kB, after which the leader's WAL no longer reaches back to the stopped node.
+  void leave_behind() {
+    for (int i = 0; i < 200; ++i) append(world_, 2000);
+    world_.run_for(2 * kSecond);
+  }
+  [[nodiscard]] Offset stored() const {
+    const Partition* const partition = away_->group->find(kLogged);
+    return partition == nullptr ? Offset(0) : partition->log().next_offset();
+  }
+  void copy_until_and_cut_power(Offset end) {
+    world_.boot(away_->number);
+    ASSERT_TRUE(world_.run_until([&] { return stored() >= end; }));
+    away_->crash();
+  }
+  // Returns the bytes that the rate limit allows in the time that the replica needs to catch up.
+  [[nodiscard]] std::uint64_t catch_up() {
+    const Nanos start = world_.clock.now();
+    EXPECT_TRUE(world_.run_until([&] { return world_.whole() && away_->group->caught_up(); }, 60 * kSecond));
+    EXPECT_EQ(away_->group->find(kLogged)->high_watermark(),
+              world_.leader()->group->find(kLogged)->high_watermark());
+    return static_cast<std::uint64_t>(world_.clock.now() - start) * kRate / kSecond;
+  }
+  // Appends records of 2 kB with distinct keys, which compaction keeps.
+  void append_keyed(int first, int end) {
+    RaftGroup& leader = *world_.leader()->group;
+    for (int number = first; number < end; ++number) {
+      std::vector<store::testing::KeyedRecord> records{
+          {.key = std::to_string(number), .value = std::string(2000, 'v'), .timestamp = 1}};
+      const auto batch = store::testing::make_keyed_batch(Offset(0), records, wire::Codec::none, -1);
+      ASSERT_TRUE(world_.run_until(
+          [&] { return leader.append_batch(*leader.find(kLogged), batch.bytes).has_value(); }));
+      world_.run_for(5 * kMillisecond);
+    }
+    world_.run_for(2 * kSecond);
+  }
+  // Appends 200 batches with 100 event ids each, which fill 480 kB of the event id file.
+  void append_ids() {
+    std::vector<std::byte> buffer(4 * kKiB);
+    for (std::uint64_t batch = 0; batch < 200; ++batch) {
+      wire::BatchBuilder builder(buffer, {});
+      std::vector<dedup::Id> ids;
+      for (std::uint64_t number = batch * 100; ids.size() < 100; ++number) {
+        ASSERT_TRUE(builder.append(1, {}, {}));
+        ids.push_back(dedup::make_id({1, 2}, std::as_bytes(std::span(&number, 1))));
+      }
+      RaftGroup& leader = *world_.leader()->group;
+      const BatchIds with{.ids = ids, .limits = {.window_ms = 3'600'000}};
+      const ByteView bytes = builder.finish();
+      ASSERT_TRUE(world_.run_until(
+          [&] { return leader.append_batch(*leader.find(kLogged), bytes, with).has_value(); }));
+      world_.run_for(5 * kMillisecond);
+    }
+    world_.run_for(kSecond);
+  }
+
+  ClusterWorld world_{3, 5};
+  ClusterNode* away_ = nullptr;
+};
+
+TEST_F(SnapshotResume, a_new_replica_continues_after_each_power_failure) {
+  world_.replace_disk(away_->number);
+  leave_behind();
+  ASSERT_NO_FATAL_FAILURE(copy_until_and_cut_power(Offset(90)));
+  ASSERT_NO_FATAL_FAILURE(copy_until_and_cut_power(Offset(180)));
+  world_.boot(away_->number);
+  EXPECT_GE(stored(), Offset(140));
+  EXPECT_FALSE(away_->group->serves_as_follower()) << "the files are ahead of the Raft log";
+  EXPECT_LT(catch_up(), 200 * kKiB);
+  world_.run_for(100 * kMillisecond);
+  EXPECT_TRUE(away_->group->serves_as_follower());
+}
+
+TEST_F(SnapshotResume, a_lagging_voter_continues_after_a_power_failure) {
+  away_->crash();
+  leave_behind();
+  ASSERT_NO_FATAL_FAILURE(copy_until_and_cut_power(Offset(180)));
+  world_.boot(away_->number);
+  EXPECT_GE(stored(), Offset(140));
+  EXPECT_LT(catch_up(), 200 * kKiB);
+}
+
+TEST_F(SnapshotResume, a_compacted_partition_keeps_its_old_segments_until_the_new_ones_pass_them) {
+  ASSERT_NO_FATAL_FAILURE(append_keyed(0, 100));
+  away_->crash();
+  world_.leader()->group->find(kLogged)->set_compaction(CompactionRules{.dirty_permille = 0});
+  ASSERT_NO_FATAL_FAILURE(append_keyed(100, 300));
+  world_.boot(away_->number);
+  ASSERT_TRUE(world_.run_until([&] { return stored() > Offset(60) && stored() < Offset(100); }));
+  away_->crash();
+  world_.boot(away_->number);
+  EXPECT_EQ(stored(), Offset(100));
+  ASSERT_TRUE(world_.run_until([&] { return stored() > Offset(200); }));
+  away_->crash();
+  world_.boot(away_->number);
+  EXPECT_GT(stored(), Offset(150));
+  EXPECT_EQ(away_->group->find(kLogged)->log().compacted_until(), stored());
+  static_cast<void>(catch_up());
+}
+
+// The survivor may lack records that the new replica has already copied.
+TEST_F(SnapshotResume, a_partial_copy_is_rejected_after_a_forced_reconfiguration) {
+  world_.replace_disk(away_->number);
+  leave_behind();
+  ASSERT_NO_FATAL_FAILURE(copy_until_and_cut_power(Offset(90)));
+  ClusterNode& survivor = *world_.leader();
+  for (const auto& node : world_.nodes) {
+    if (node->running()) node->crash();
+  }
+  sim::SimFiles files(survivor.fs);
+  ASSERT_TRUE(request_reconfiguration(files, {survivor.options.data_directory, survivor.options.wal}));
+  world_.boot(survivor.number);
+  world_.boot(away_->number);
+  world_.run_for(3 * kSecond);
+  ASSERT_TRUE(survivor.leading());
+  EXPECT_FALSE(survivor.members().contains(away_->options.node));
+  world_.replace_disk(away_->number);
+  world_.boot(away_->number);
+  EXPECT_TRUE(world_.run_until([&] { return survivor.members().contains(away_->options.node); }));
+}
+
+TEST_F(SnapshotResume, event_ids_that_the_replica_has_are_not_fetched) {
+  ASSERT_NO_FATAL_FAILURE(append_ids());
+  away_->crash();
+  leave_behind();
+  world_.boot(away_->number);
+  const std::uint64_t fetched = catch_up();
+  EXPECT_GT(fetched, 300 * kKiB) << "the replica needs a snapshot";
+  EXPECT_LT(fetched, 500 * kKiB);
+  EXPECT_EQ(away_->group->event_id_stats().ids, 20'000U);
+}
+
+TEST_F(SnapshotResume, a_damaged_local_event_id_file_is_fetched_again) {
+  ASSERT_NO_FATAL_FAILURE(append_ids());
+  away_->crash();
+  leave_behind();
+  world_.boot(away_->number);
+  away_->fs.corrupt("/data/ids/1-1.ids", 1000, 0x10);
+  EXPECT_GT(catch_up(), 750 * kKiB);
+  world_.run_for(kSecond);
+  away_->crash();
+  world_.boot(away_->number);
+  EXPECT_EQ(away_->damage, "");
+  EXPECT_EQ(away_->group->event_id_stats().ids, 20'000U);
+}
+
+}  // namespace
+}  // namespace esc::replica::test
