@@ -3,13 +3,14 @@
 import contextlib
 import itertools
 import json
+import shutil
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from servers import Servers, steal_percent
+from servers import Servers, steal_percent, stolen_and_all_ticks
 from stock_clients import Workload, run_load
 from usage import Metrics, Usage, count_enters, device_flushes, enters_in, proc_field, received_between, received_bytes, total
 
@@ -26,6 +27,8 @@ CYCLES_TIMEOUT_S = 300
 HEARTBEAT_BYTES_MAX = 50_000  # an idle cluster sends less than this in POLL_S
 SAMPLED_PARTITIONS = 100
 BACKLOG_RECORDS_PER_S = 250_000  # --duration scales the backlog: 1 GB for 4 s
+COPY_BACKLOG_BYTES_PER_S = 200_000_000  # exceeds the default rate limit, so that the copy outlasts the measurement
+COPY_WARM_UP_S = 3  # the empty node zeroes its WALs and joins the Raft groups
 WAL_WRITES = "esc_log_write_seconds_count"
 TOPIC_NUMBERS = itertools.count(1)
 
@@ -113,6 +116,28 @@ def produce(partitions: int, arguments: Sequence[str], servers: Servers, tls: bo
     if received is not None:
         metrics["follower_bytes_per_payload_byte"] = received / (followers * metrics["acked_events"] * RECORD_BYTES)
     return metrics
+
+
+def produce_during_copy(partitions: int, arguments: Sequence[str], servers: Servers, tls: bool) -> Metrics:
+    """Runs the same load on a healthy cluster and while the last node refills an empty disk."""
+    duration, emptied = servers.options.duration, servers.nodes[-1]
+    with temporary_topic(servers, partitions) as topic:
+        bench, stored_bytes = Bench(servers, topic, tls), 0.0
+        while stored_bytes < COPY_BACKLOG_BYTES_PER_S * (duration + COPY_WARM_UP_S):
+            stored_bytes += bench.run("produce", ["--preset", "b64x16"], 2)["acked_events"] * RECORD_BYTES
+        bench.run("produce", arguments, 3)  # the disk finishes writing the backlog
+        ticks = stolen_and_all_ticks()
+        healthy = bench.run("produce", arguments, duration, warm_up=CLIENT_WARM_UP_S)
+        emptied.stop()
+        old_data = (emptied.directory / "data").rename(emptied.directory / "old")  # deleting it now would slow the disk
+        emptied.start()
+        metrics = bench.run("produce", arguments, duration, warm_up=COPY_WARM_UP_S)
+        metrics["steal_percent"] = steal_percent(ticks)
+        if servers.healthy():
+            raise RuntimeError("the copy ended before the measurement")
+        wait_for(servers.healthy, "the copy to end")
+        shutil.rmtree(old_data)
+    return metrics | {"p99_over_healthy": metrics["p99_us"] / healthy["p99_us"], "healthy_p99_us": healthy["p99_us"]}
 
 
 def produce_with(client: str, rate: int, servers: Servers, _: bool) -> Metrics:

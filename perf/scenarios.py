@@ -6,7 +6,17 @@ from collections.abc import Callable, Collection
 from functools import partial
 
 from clients import hold_idle, kill_leader
-from loads import consume_from_disk, count_flushes, count_system_calls, drain_backlog, fetch_idle, produce, produce_in_cycles, produce_with
+from loads import (
+    consume_from_disk,
+    count_flushes,
+    count_system_calls,
+    drain_backlog,
+    fetch_idle,
+    produce,
+    produce_during_copy,
+    produce_in_cycles,
+    produce_with,
+)
 from servers import Servers, steal_percent, stolen_and_all_ticks
 from usage import Metrics
 
@@ -118,6 +128,8 @@ SCENARIOS = [
     Scenario("clients_idle_tls", "the same with TLS", [], escd=ROOMY, against="clients_idle", tls=True, measure=hold_idle, apart=True),
     Scenario("leader_killed", "a leader with 1,000 clients is killed", [], clusters=True, measure=kill_leader, apart=True),
     Scenario("leader_killed_tls", "the same with TLS", [], against="leader_killed", clusters=True, tls=True, measure=kill_leader, apart=True),
+    Scenario("replica_copy", "20,000 records/s while a node refills an empty disk", clusters=True, apart=True, beside=False, escd=ONE_CORE,
+             measure=partial(produce_during_copy, 9, ["--rate", "20000"])),
 
     Scenario("omb_fixed", "50,000 records/s, 100 partitions, 4 idempotent producers, 4 consumers", suite="omb",
              measure=partial(produce, 100, OMB_FIXED)),

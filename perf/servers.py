@@ -211,6 +211,13 @@ class Servers:
             raise RuntimeError(f"esctl {' '.join(words)}: {done.stderr.strip()}")
         return json.loads(done.stdout)
 
+    def healthy(self) -> bool:
+        try:
+            self.esctl("cluster", "status")
+        except RuntimeError:
+            return False
+        return True
+
     def leader_of(self, topic):
         """Of its first partition."""
         deadline = time.monotonic() + START_TIMEOUT_S
