@@ -106,10 +106,10 @@ Index ConfigurationLog::next_after(Index index) const {
   return Index(0);
 }
 
-const Configuration& ConfigurationLog::in_force_at(Index index) const {
+const ConfigurationEntry& ConfigurationLog::entry_in_force_at(Index index) const {
   std::size_t i = entries_.size() - 1;
   while (i > 0 && entries_[i].index > index) --i;
-  return entries_[i].configuration;
+  return entries_[i];
 }
 
 void ConfigurationLog::append(Index index, const Configuration& configuration) {

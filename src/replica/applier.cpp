@@ -83,7 +83,8 @@ void Applier::apply_change(std::uint64_t serial) {
 void Applier::commit_batch(std::uint64_t serial) {
   EntryRecord& record = parts_.ring.entry(serial);
   if (record.settled) return;  // the partition was deleted
-  const Partition* const before = parts_.partitions.find(record.partition_id);
+  const Partition* const before =
+      record.partition != nullptr ? record.partition : parts_.partitions.find(record.partition_id);
   const Offset stable = before != nullptr ? before->last_stable_offset() : Offset(0);
   Status status = parts_.derived_state.remember_batch(record);
   if (status && record.partition == nullptr) status = take_offsets(serial);

@@ -7,7 +7,6 @@ namespace esc::replica {
 namespace {
 
 constexpr Nanos kBehindMax = kSecond;
-constexpr Nanos kSilentHeartbeatsMax = 3;
 constexpr FeatureLevel kLevelOfFollowerReads{4};  // followers of earlier releases reject consumers
 
 }  // namespace
@@ -34,7 +33,7 @@ bool FollowerReads::allowed_at(const raft::Progress& peer) const {
   return group_.leading && context.level >= kLevelOfFollowerReads &&
          core.configuration().is_voter(peer.node) && peer.state == raft::ProgressState::replicate &&
          peer.next > core.commit_index() &&
-         context.now - peer.last_contact < kSilentHeartbeatsMax * context.options.timeouts.heartbeat_interval;
+         peer.responsive(context.now, context.options.timeouts.heartbeat_interval);
 }
 
 }  // namespace esc::replica

@@ -101,7 +101,6 @@ std::uint32_t RaftGroup::do_work(Nanos now) {
   work += parts.membership->do_work(now);
   work += parts.admission->do_work(now);
   work += parts.repair->do_work(now);
-  work += parts.source->do_work();
   if (failed) return work;
   parts.leadership.balance(now);
   return work + parts.peers->do_work(now);
@@ -241,7 +240,7 @@ void RaftGroup::accept(const peer::Hello& hello, io::AcceptedSocket socket) {
 }
 
 bool RaftGroup::send_service(NodeId to, peer::Service service, ByteView payload) {
-  return linked(to) && parts_->peers->queue_service(to, service, payload);
+  return parts_->peers != nullptr && parts_->peers->queue_service(to, service, payload);
 }
 
 void RaftGroup::set_nodes(const NodeList& nodes) {

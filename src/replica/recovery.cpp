@@ -92,7 +92,7 @@ Status Recovery::load_checkpoint() {
                                             std::to_string(checkpoint_.group.value()) +
                                             "; check whether directories were mixed up");
   }
-  if (checkpoint_.through == Index(0)) parts_.copied_members = std::exchange(checkpoint_.configuration, {});
+  if (checkpoint_.has_copied_members()) parts_.copied_members = std::exchange(checkpoint_.configuration, {});
   newest_time_ = checkpoint_.log_ms;
   parts_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
   parts_.partitions.highest_id().raise_to(checkpoint_.partition_max);

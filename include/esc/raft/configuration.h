@@ -91,7 +91,10 @@ class ConfigurationLog {
   // Returns the index of the first configuration entry after `index`, or 0 if there is none.
   [[nodiscard]] Index next_after(Index index) const;
   // Returns the configuration in effect at `index`, as needed for a snapshot.
-  [[nodiscard]] const Configuration& in_force_at(Index index) const;
+  [[nodiscard]] const Configuration& in_force_at(Index index) const {
+    return entry_in_force_at(index).configuration;
+  }
+  [[nodiscard]] const ConfigurationEntry& entry_in_force_at(Index index) const;
 
   void append(Index index, const Configuration& configuration);
   // Removes the entries at and above `from`. Returns whether the current configuration changed.

@@ -71,6 +71,17 @@ struct Progress {
   bool waits_for_window = false;  // the next message does not fit in `window`
   Index commit_sent;              // the commit index that the peer reaches with the messages sent so far
 
+  // Returns true if the peer has responded within the last second.
+  [[nodiscard]] bool heard_lately(Nanos now) const { return now - last_contact <= kSecond; }
+  // Defines an in-sync replica, for min.insync.replicas, Metadata and the priority of copies.
+  [[nodiscard]] bool in_sync(Nanos now) const {
+    return state == ProgressState::replicate && heard_lately(now);
+  }
+  // Returns true if the peer has missed fewer than three heartbeats.
+  [[nodiscard]] bool responsive(Nanos now, Nanos heartbeat_interval) const {
+    return now - last_contact < 3 * heartbeat_interval;
+  }
+
   void become_probe(Index from);
   void become_replicate(Index from);
   void become_snapshot();

@@ -513,7 +513,7 @@ void keep_aborted(Request& request, FetchCall& call) {
 // as the read replica, because librdkafka 2.0 would otherwise stay with the follower for five minutes.
 void finish_follower_items(CoreContext& context, std::span<FetchItem> items) {
   for (FetchItem& item : items) {
-    if (!item.rejected() && item.offset > item.high_watermark)
+    if (!item.declined() && item.offset > item.high_watermark)
       item.code = wire::ErrorCode::offset_not_available;
     const bool returns = item.code == wire::ErrorCode::offset_not_available ||
                          item.code == wire::ErrorCode::not_leader_or_follower;

@@ -5,7 +5,6 @@
 #include "../core/every_core.h"
 #include "esc/peer/services.h"
 #include "esc/raft/core.h"
-#include "in_sync.h"
 
 namespace esc::broker {
 namespace {
@@ -43,7 +42,7 @@ void ReplicaWatch::measure(const replica::RaftGroup& group, Watched& watched, Na
   });
   for (const raft::Progress& peer : core.peers()) {
     FollowerLag& lag = lag_of(peer.node);
-    if (heard_lately(peer, now) && peer.state != raft::ProgressState::regressed)
+    if (peer.heard_lately(now) && peer.state != raft::ProgressState::regressed)
       lag.look(peer.match, core.last_index(), now);
   }
 }
@@ -59,7 +58,7 @@ void ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos
   if (group.leading()) {
     seen_.push_back(context_.options().node);
     for (const raft::Progress& peer : group.core().peers()) {
-      if (in_sync(peer, now) && behind(group.id(), peer.node, now) <= kInSyncBehindMax)
+      if (peer.in_sync(now) && behind(group.id(), peer.node, now) <= kInSyncBehindMax)
         seen_.push_back(peer.node);
     }
     std::ranges::sort(seen_);

@@ -267,7 +267,7 @@ std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchIte
     return 0;
   }
   item.read_replica = call.rack.follower_for(*item.replica, item.partition);
-  if (item.rejected() || item.offset >= item.until) return 0;
+  if (item.declined() || item.offset >= item.until) return 0;
   return reader.estimate_bytes(item.offset, item.until, limit);
 }
 

@@ -35,7 +35,7 @@ struct FetchPosition {
 struct FetchItem : FetchPosition {
   [[nodiscard]] const FetchPosition& position() const { return *this; }
   // Returns true if the client must act on the response for this partition, so that the fetch must not wait.
-  [[nodiscard]] bool rejected() const { return code != wire::ErrorCode::none || read_replica != NodeId(0); }
+  [[nodiscard]] bool declined() const { return code != wire::ErrorCode::none || read_replica != NodeId(0); }
 
   replica::RaftGroup* replica = nullptr;  // only the owner may use it
   std::uint32_t slot = kNoSlot;

@@ -113,13 +113,13 @@ class FetchSession : public ListNode<FetchSession> {
 
  private:
   [[nodiscard]] static bool has_update(const Partition& partition, const FetchItem& item) {
-    return item.rejected() || !item.records.empty() ||
+    return item.declined() || !item.records.empty() ||
            item.high_watermark.value() != partition.high_watermark ||
            item.last_stable.value() != partition.last_stable || item.log_start.value() != partition.log_start;
   }
   // Returns true if the partition is starved, which means that it has records but none fit into the response.
   [[nodiscard]] static bool has_waited(const FetchItem& item) {
-    return !item.rejected() && item.records.empty() && item.offset < item.until;
+    return !item.declined() && item.records.empty() && item.offset < item.until;
   }
   [[nodiscard]] std::string_view key_of(const wire::String& name, const wire::Uuid& id) const;
   [[nodiscard]] Partition* find(std::string_view topic, std::int32_t index);
@@ -150,7 +150,7 @@ void FetchSession::take_updates(std::span<const FetchItem> items, Notify&& notif
   for (const FetchItem& item : items) {
     const std::size_t i = item.slot;
     Partition& partition = partitions_[i];
-    const bool sound = !item.rejected();
+    const bool sound = !item.declined();
     partition.pending = false;
     if (!sound || !item.idle) make_pending(partition);
     std::size_t& waited = i < before ? waited_before : waited_after;

@@ -14,7 +14,7 @@ void count_ready(CoreContext& context, FetchCall& call, FetchItem& item) {
   const std::uint64_t bytes = inspect_item(context, call, item, std::max(item.bytes_max, 1U));
   item.idle = bytes == 0;
   call.bytes_ready += bytes;
-  call.any_rejected = call.any_rejected || item.rejected();
+  call.any_rejected = call.any_rejected || item.declined();
 }
 
 // Counting continues until the reply, so that the buffer has room for all batches of a commit.

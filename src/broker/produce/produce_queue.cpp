@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "../cluster/in_sync.h"
 #include "../core/request_fields.h"
 #include "../core/waiting_calls.h"
 #include "esc/flight/core_recorder.h"
@@ -155,7 +154,7 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
   }
   if (item.replicas_min > 1 && group.leading()) {
     const Nanos now = context.env().clock.now();
-    if (count_replicas(group, [&](const auto& peer) { return in_sync(peer, now); }) < item.replicas_min) {
+    if (count_replicas(group, [&](const auto& peer) { return peer.in_sync(now); }) < item.replicas_min) {
       item.code = wire::ErrorCode::not_enough_replicas;
       return true;
     }

@@ -55,7 +55,7 @@ struct Checkpoint {
   RaftGroupId group;
   Index through;
   Term through_term;
-  // The configuration in force at `through`. If that is 0, it is RaftGroupState::copied_members instead.
+  // The configuration in force at `through`, unless has_copied_members() is true.
   raft::Configuration configuration;
   // True if the checkpoint was written to install a snapshot from another node. Until the local WAL is reset,
   // it may end before the snapshot or contain conflicting entries.
@@ -71,6 +71,10 @@ struct Checkpoint {
   std::vector<std::byte> branches{};
   SavedState state{};        // replaces `metadata` and `partitions` on disk since feature level 4
   StateSections sections{};  // filled by expand_state()
+
+  // Returns true if `configuration` is RaftGroupState::copied_members. Earlier releases would adopt these
+  // members as their own configuration.
+  [[nodiscard]] bool has_copied_members() const { return through == Index(0) && level >= FeatureLevel(4); }
 };
 
 // Appends the encoded checkpoint to `out`.

@@ -220,7 +220,7 @@ void Checkpointer::take_state() {
   checkpoint_.branches.clear();
   parts_.derived_state.branches().save(checkpoint_.branches);
   if (!installing_) checkpoint_.configuration = parts_.log.core().configurations().in_force_at(target_);
-  if (target_ == Index(0)) checkpoint_.configuration = parts_.copied_members;
+  if (checkpoint_.has_copied_members()) checkpoint_.configuration = parts_.copied_members;
   checkpoint_.partitions.resize(listed_.size());
   if (checkpoint_.level < kLevelOfStateRecords) return take_whole_state();
   phase_ = Phase::saving;

@@ -15,7 +15,6 @@ constexpr Nanos kCheckEvery = 20 * kMillisecond;
 constexpr Nanos kReplaceAgainAfter = kSecond;
 constexpr Nanos kHandOverAgainAfter = kSecond;
 constexpr Nanos kAskAfter = 300 * kMillisecond;  // time for a departing leader to step down by itself
-constexpr Nanos kHeartbeats = 3;                 // a peer counts as down after this many missed heartbeats
 
 }  // namespace
 
@@ -163,11 +162,10 @@ bool Admission::majority_without(NodeId node, Nanos now) const {
     if (voter == node) continue;
     ++remaining;
     const auto peer = std::ranges::find(core.peers(), voter, &raft::Progress::node);
-    const bool heard =
-        voter == group_.context.options.node ||
-        (peer != core.peers().end() && peer->state != raft::ProgressState::regressed &&
-         peers_->incarnation(voter) == peer->incarnation &&
-         now - peer->last_contact < kHeartbeats * group_.context.options.timeouts.heartbeat_interval);
+    const bool heard = voter == group_.context.options.node ||
+                       (peer != core.peers().end() && peer->state != raft::ProgressState::regressed &&
+                        peers_->incarnation(voter) == peer->incarnation &&
+                        peer->responsive(now, group_.context.options.timeouts.heartbeat_interval));
     if (heard) ++alive;
   }
   return alive >= remaining / 2 + 1;

@@ -10,8 +10,8 @@ namespace esc::replica {
 namespace {
 
 constexpr std::uint64_t kSendBytesMax = 1 * kMiB;  // per vectored send; the last frame may exceed it
-// The same for the broker's service messages. A longer send would delay the next entries and heartbeats.
-constexpr std::size_t kBrokerServiceBytesMax = 64 * kKiB;
+// The same for each queue of service messages. A longer send would delay the next entries and heartbeats.
+constexpr std::size_t kServiceBytesMax = 64 * kKiB;
 
 // Returns the leading entries that fit in `bytes_max`, but at least one, and updates `count` to match.
 ByteView first_entries(ByteView entries, std::uint64_t bytes_max, std::uint32_t& count) {
@@ -41,23 +41,13 @@ void PeerSender::queue(const raft::Message& message) {
 bool PeerSender::queue_service(peer::Service service, ByteView payload) {
   if (payload.size() > message_bytes_max_) return false;
   if (service.kind >= kFirstKindAbove) return broker_services_.push(service, payload);
-  if (service_slot_ != Slot::empty) return false;
-  service_ = service;
-  service_payload_.assign(payload.begin(), payload.end());
-  service_slot_ = Slot::waiting;
-  return true;
-}
-
-void PeerSender::link_up(std::uint32_t message_bytes_max) {
-  message_bytes_max_ = message_bytes_max;
-  if (service_payload_.size() > message_bytes_max) service_slot_ = Slot::empty;
+  return (service.kind == kMemberStatus ? statuses_ : own_services_).push(service, payload);
 }
 
 void PeerSender::link_down() {
   control_.clear();
   forget_entries();
-  service_slot_ = Slot::empty;
-  broker_services_.clear();
+  for (peer::ServiceQueue* const queue : service_queues()) queue->clear();
   in_flight_ = false;
   if (catch_up_ == CatchUp::ready || catch_up_ == CatchUp::sending) catch_up_ = CatchUp::idle;
 }
@@ -65,8 +55,7 @@ void PeerSender::link_down() {
 void PeerSender::sent() {
   in_flight_ = false;
   if (catch_up_ == CatchUp::sending) catch_up_ = CatchUp::idle;
-  if (service_slot_ == Slot::sending) service_slot_ = Slot::empty;
-  broker_services_.sent();
+  for (peer::ServiceQueue* const queue : service_queues()) queue->sent();
 }
 
 std::uint32_t PeerSender::flush(peer::Links& links, const FrameRing& ring, wal::Log& wal, Nanos now) {
@@ -77,16 +66,15 @@ std::uint32_t PeerSender::flush(peer::Links& links, const FrameRing& ring, wal::
   pinned_frame_ = UINT64_MAX;
   sent_at_ = now;
   // Send the member status first, because the peer ignores Raft messages until it has that.
-  const bool introduces = service_slot_ == Slot::waiting && service_.kind == kMemberStatus;
-  if (introduces) add_own_service();
+  add_services(statuses_);
   for (; !control_.empty() && !outgoing_.full(); control_.pop()) add(control_.front(), pieces_.size());
   while (!appends_.empty() && long_.entries.empty() && !outgoing_.full() && !pieces_.full() &&
          bytes_ < kSendBytesMax) {
     if (!add_append(ring, wal)) break;
   }
   if (!long_.entries.empty() && outgoing_.room() >= 2 && pieces_.room() >= 2) add_part();
-  if (service_slot_ == Slot::waiting && !outgoing_.full() && !pieces_.full()) add_own_service();
-  add_broker_services();
+  add_services(own_services_);
+  add_services(broker_services_);
   if (outgoing_.empty()) return 0;
   in_flight_ = true;
   links.send(peer_, std::span<const peer::Outgoing>(outgoing_.begin(), outgoing_.size()));
@@ -101,14 +89,9 @@ void PeerSender::add(const raft::Message& message, std::size_t first_piece) {
   outgoing_.push_back(outgoing);
 }
 
-void PeerSender::add_own_service() {
-  add_service(service_, service_payload_);
-  service_slot_ = Slot::sending;
-}
-
-void PeerSender::add_broker_services() {
-  for (std::size_t bytes = 0; bytes < kBrokerServiceBytesMax && !outgoing_.full() && !pieces_.full();) {
-    const std::optional<peer::ServiceQueue::Message> message = broker_services_.take();
+void PeerSender::add_services(peer::ServiceQueue& queue) {
+  for (std::size_t bytes = 0; bytes < kServiceBytesMax && !outgoing_.full() && !pieces_.full();) {
+    const std::optional<peer::ServiceQueue::Message> message = queue.take();
     if (!message) return;
     add_service(message->service, message->payload);
     bytes += message->payload.size();

@@ -31,6 +31,7 @@ class PeerSender {
   PeerSender(NodeId peer, std::uint32_t message_bytes_max)
       : peer_(peer),
         message_bytes_max_(message_bytes_max),
+        own_services_(3 * std::size_t{message_bytes_max}),
         broker_services_(4 * std::max<std::size_t>(message_bytes_max, kMiB)) {}
   PeerSender(const PeerSender&) = delete;
   PeerSender& operator=(const PeerSender&) = delete;
@@ -38,8 +39,7 @@ class PeerSender {
   [[nodiscard]] NodeId peer() const { return peer_; }
   void queue(const raft::Message& message);
   // Queues a copy of a service (non-Raft) message. Returns false if the payload is too large or there is no
-  // room. The replica's own messages have one slot. The broker's messages have a separate queue, so that
-  // neither kind displaces the other.
+  // room. The replica and the broker have separate queues, so that neither displaces the other's messages.
   [[nodiscard]] bool queue_service(peer::Service service, ByteView payload);
   // Drops the queued entries after leadership is lost.
   void forget_entries() {
@@ -47,13 +47,11 @@ class PeerSender {
     long_ = {};
     sent_times_.clear();
   }
-  void link_up(std::uint32_t message_bytes_max);
+  void link_up(std::uint32_t message_bytes_max) { message_bytes_max_ = message_bytes_max; }
   void link_down();
   void sent();
   // Returns true if a queued message, or the reuse of a buffer, depends on sent().
-  [[nodiscard]] bool awaits_sent() const {
-    return has_queued() || service_slot_ == Slot::sending || catch_up_ == CatchUp::sending;
-  }
+  [[nodiscard]] bool awaits_sent() const { return has_queued() || catch_up_ == CatchUp::sending; }
 
   // Starts the next send when the link is free. Returns the amount of work done.
   std::uint32_t flush(peer::Links& links, const FrameRing& ring, wal::Log& wal, Nanos now);
@@ -93,17 +91,18 @@ class PeerSender {
     std::size_t sent = 0;
     std::uint64_t frame = UINT64_MAX;  // the pinned frame, or UINT64_MAX if the entries are in memory_
   };
-  enum class Slot : std::uint8_t { empty, waiting, sending };
   enum class CatchUp : std::uint8_t { idle, reading, ready, sending };
   static constexpr std::size_t kMessagesMax = 48;  // per send
   static constexpr std::size_t kPiecesMax = 512;
 
   [[nodiscard]] bool has_queued() const {
-    return !control_.empty() || !appends_.empty() || !long_.entries.empty() ||
-           service_slot_ == Slot::waiting || !broker_services_.empty();
+    return !control_.empty() || !appends_.empty() || !long_.entries.empty() || !statuses_.empty() ||
+           !own_services_.empty() || !broker_services_.empty();
   }
-  void add_own_service();
-  void add_broker_services();
+  [[nodiscard]] std::array<peer::ServiceQueue*, 3> service_queues() {
+    return {&statuses_, &own_services_, &broker_services_};
+  }
+  void add_services(peer::ServiceQueue& queue);
   void add_service(peer::Service service, ByteView payload);
   [[nodiscard]] bool add_append(const FrameRing& ring, wal::Log& wal);
   [[nodiscard]] raft::Message take_entries(std::uint32_t count, std::uint64_t bytes);
@@ -127,9 +126,8 @@ class PeerSender {
   Long long_;
   std::array<std::byte, PartHeader::kBytes> part_header_{};
 
-  Slot service_slot_ = Slot::empty;
-  peer::Service service_;
-  std::vector<std::byte> service_payload_;
+  peer::ServiceQueue statuses_{16 * kKiB};  // kMemberStatus
+  peer::ServiceQueue own_services_;
   peer::ServiceQueue broker_services_;
 
   CatchUp catch_up_ = CatchUp::idle;

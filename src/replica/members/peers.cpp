@@ -251,7 +251,7 @@ void Peers::report_freed_room() {
 
 bool Peers::queue_service(NodeId to, peer::Service service, ByteView payload) {
   PeerSender* const link = sender(to);
-  return link != nullptr && link->queue_service(service, payload);
+  return link != nullptr && up(to) && link->queue_service(service, payload);
 }
 
 PeerSender* Peers::sender(NodeId peer) {

@@ -57,8 +57,8 @@ class Peers final : private peer::LinkHandler {
   // --- sending ---
 
   void send(const raft::Message& message);
-  // Queues a service (non-Raft) message, which is not resent if it is lost. Returns false if there is no room
-  // for it (see PeerSender::queue_service()).
+  // Queues a service (non-Raft) message, which is not resent if it is lost. Returns false if the link is down
+  // or has no room (see PeerSender::queue_service()).
   [[nodiscard]] bool queue_service(NodeId to, peer::Service service, ByteView payload);
   // Returns true if this follower has reported that it is freeing memory. The leader may be waiting for that.
   [[nodiscard]] bool frees_room() const { return frees_room_; }

@@ -14,7 +14,6 @@ namespace {
 constexpr Nanos kRepairCheckEvery = 50 * kMillisecond;
 constexpr Nanos kTimeout = kSecond;        // delay before the first leadership change
 constexpr Nanos kStepEvery = 5 * kSecond;  // interval between leadership requests or transfers
-constexpr Nanos kRepairHeartbeats = 3;
 
 }  // namespace
 
@@ -73,7 +72,7 @@ bool Repair::others_linked() const {
 bool Repair::others_follow(Nanos now) const {
   return std::ranges::all_of(group_.log.core().peers(), [&](const raft::Progress& peer) {
     return peer.state == raft::ProgressState::replicate &&
-           now - peer.last_contact < kRepairHeartbeats * group_.context.options.timeouts.heartbeat_interval;
+           peer.responsive(now, group_.context.options.timeouts.heartbeat_interval);
   });
 }
 

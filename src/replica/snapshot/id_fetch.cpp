@@ -22,7 +22,7 @@ std::optional<SnapshotIdsRequest> IdFetch::advance() {
     } else if (trusts_local_ && !local_ended_) {
       read_local();
     } else {
-      return SnapshotIdsRequest{partition(), file().generation, position_};
+      return asked_ = SnapshotIdsRequest{partition(), file().generation, position_};
     }
   }
   return std::nullopt;
@@ -67,7 +67,8 @@ ByteView IdFetch::load(ByteView entries) {
 }
 
 bool IdFetch::take(const SnapshotIds& response) {
-  if (response.asked != advance()) return false;
+  if (response.asked != asked_) return false;
+  asked_.reset();
   if (response.code != Errc::ok || response.entries.empty()) {
     failure_ = "the leader no longer has the event ids that its checkpoint refers to";
   } else {

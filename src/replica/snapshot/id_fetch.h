@@ -61,6 +61,7 @@ class IdFetch {
   bool trusts_local_ = true;           // the current partition's local files have passed their checksums
   std::uint32_t position_ = 0;         // the next entry of the current file
   bool local_ended_ = false;           // the local file has no entry at `position_`
+  std::optional<SnapshotIdsRequest> asked_;  // the request that has no response yet
   IdFileReader reader_;
   std::vector<std::byte> buffer_;
   bool writing_ = false;

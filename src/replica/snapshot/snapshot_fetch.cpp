@@ -63,7 +63,7 @@ template <class Request>
 std::uint32_t SnapshotFetch::request(std::uint16_t kind, const Request& message) {
   const Nanos now = group_.context.now;
   if (!throttle_.admit(now)) return 0;
-  throttle_.delay_until(now + kTryAgainAfter);  // in case the request cannot be sent
+  throttle_.delay_until(now + kTryAgainAfter);  // in case there is no link to a leader
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
   encode(message, writer);
@@ -379,7 +379,6 @@ void SnapshotFetch::give_up(std::string_view why) {  // `why` must have static l
     adopt_offsets(*partition, record.state.log_start_offset);
   }
   why_ = why;
-  waiting_ = false;
   phase_ = Phase::ended;
 }
 

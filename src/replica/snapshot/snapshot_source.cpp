@@ -17,7 +17,6 @@ constexpr std::size_t kMessageOverhead = 64;
 constexpr Nanos kHoldFor = 5 * kSecond;  // how long the WAL is retained after a fetcher's last request
 // How long a fetcher keeps the node's slot for outgoing copies after its next request is due.
 constexpr Nanos kSlotKeptFor = kSecond;
-constexpr Nanos kAliveWithin = kSecond;
 constexpr Nanos kSampleMin = 200 * kMillisecond;
 
 }  // namespace
@@ -30,6 +29,14 @@ SnapshotSource::SnapshotSource(RaftGroupState& group, Checkpointer& checkpointer
       id_reader_(group.context.env.disk),
       sampled_at_(group.context.now) {}
 
+// The fetcher repeats its request if the response is dropped.
+void SnapshotSource::send(NodeId to, peer::Service service, const auto& message) {
+  encoded_.clear();
+  ByteWriter writer(encoded_);
+  encode(message, writer);
+  static_cast<void>(peers_->queue_service(to, service, encoded_));
+}
+
 void SnapshotSource::on_limits_request(NodeId from) {
   const RaftGroupContext& context = group_.context;
   if (const Nanos elapsed = context.now - sampled_at_; elapsed >= kSampleMin) {
@@ -38,21 +45,7 @@ void SnapshotSource::on_limits_request(NodeId from) {
                   static_cast<std::uint64_t>(elapsed / kMillisecond);
     sampled_at_ = context.now;
   }
-  if (group_.log.core().is_leader()) limits_.set(from, {kCopyLimits, 0}, limits_for(from));
-}
-
-// A link queues only one message of this module at a time. A dropped response would stall the fetcher until
-// its timeout.
-std::uint32_t SnapshotSource::do_work() {
-  std::uint32_t work = 0;
-  for (Response* const response : {&limits_, &response_}) {
-    if (response->payload.empty() ||
-        !peers_->queue_service(response->to, response->service, response->payload))
-      continue;
-    response->payload.clear();
-    ++work;
-  }
-  return work;
+  if (group_.log.core().is_leader()) send(from, {kCopyLimits, 0}, limits_for(from));
 }
 
 // Each round copies what was written during the previous one. At twice the write rate, it takes half as long.
@@ -66,9 +59,7 @@ CopyPriority SnapshotSource::priority_of(NodeId member) const {
   if (!core.is_leader()) return CopyPriority::routine;
   const raft::Configuration& members = core.configuration();
   const auto replicates = [&](const raft::Progress& peer) {
-    return peer.node != member && members.is_voter(peer.node) &&
-           peer.state == raft::ProgressState::replicate &&
-           group_.context.now - peer.last_contact <= kAliveWithin;
+    return peer.node != member && members.is_voter(peer.node) && peer.in_sync(group_.context.now);
   };
   const std::size_t working = 1 + static_cast<std::size_t>(std::ranges::count_if(core.peers(), replicates));
   if (members.is_voter(member))
@@ -233,9 +224,8 @@ void SnapshotSource::send_state() {
   const std::size_t part =
       std::min<std::size_t>(kPartBytes, peers_->message_bytes_max(to_) - kMessageOverhead);
   const std::size_t bytes = std::min(part, checkpoint_.size() - state_offset_);
-  response_.set(
-      to_, {kSnapshotState, tag_},
-      SnapshotState{checkpoint_.size(), state_offset_, ByteView(checkpoint_).subspan(state_offset_, bytes)});
+  send(to_, {kSnapshotState, tag_},
+       SnapshotState{checkpoint_.size(), state_offset_, ByteView(checkpoint_).subspan(state_offset_, bytes)});
 }
 
 void SnapshotSource::on_records_request(NodeId from, std::uint64_t tag, ByteView payload) {
@@ -303,8 +293,8 @@ void SnapshotSource::respond_with_part() {
 }
 
 void SnapshotSource::respond_with_records(Errc code, ByteView records, std::uint32_t batch_bytes) {
-  response_.set(to_, {kSnapshotRecords, tag_},
-                SnapshotRecords{request_.partition, request_.offset, code, records, batch_bytes});
+  send(to_, {kSnapshotRecords, tag_},
+       SnapshotRecords{request_.partition, request_.offset, code, records, batch_bytes});
 }
 
 // The file may have more ids than the checkpoint counts. The fetcher ignores them.
@@ -322,8 +312,8 @@ void SnapshotSource::on_ids_request(NodeId from, std::uint64_t tag, ByteView pay
 
 void SnapshotSource::respond_with_ids(const SnapshotIdsRequest& request, ByteView entries) {
   phase_ = Phase::idle;
-  response_.set(to_, {kSnapshotIds, tag_},
-                SnapshotIds{request, entries.empty() ? Errc::not_found : Errc::ok, entries});
+  send(to_, {kSnapshotIds, tag_},
+       SnapshotIds{request, entries.empty() ? Errc::not_found : Errc::ok, entries});
 }
 
 }  // namespace esc::replica

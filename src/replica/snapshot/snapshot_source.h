@@ -31,8 +31,6 @@ class SnapshotSource {
  public:
   SnapshotSource(RaftGroupState& group, Checkpointer& checkpointer, const std::unique_ptr<Peers>& peers);
 
-  // Queues the responses that are ready.
-  std::uint32_t do_work();
   void on_limits_request(NodeId from);
   void on_state_request(NodeId from, std::uint64_t tag, ByteView payload);
   void on_records_request(NodeId from, std::uint64_t tag, ByteView payload);
@@ -49,20 +47,6 @@ class SnapshotSource {
  private:
   enum class Phase : std::uint8_t { idle, opening, reading, closing, records, ids };
 
-  struct Response {
-    NodeId to;
-    peer::Service service;
-    std::vector<std::byte> payload;  // empty once it is queued
-
-    void set(NodeId node, peer::Service kind_and_tag, const auto& message) {
-      to = node;
-      service = kind_and_tag;
-      payload.clear();
-      ByteWriter writer(payload);
-      encode(message, writer);
-    }
-  };
-
   struct Fetcher {
     NodeId node;
     Index index;  // index of the checkpoint that the member received
@@ -71,6 +55,7 @@ class SnapshotSource {
     std::uint64_t compactions = 0;
   };
 
+  void send(NodeId to, peer::Service service, const auto& message);
   [[nodiscard]] CopyPriority priority_of(NodeId member) const;
   [[nodiscard]] CopyLimits limits_for(NodeId member) const;
   [[nodiscard]] bool admit(NodeId from, std::uint64_t tag, bool begins);
@@ -95,8 +80,7 @@ class SnapshotSource {
   Phase phase_ = Phase::idle;
   NodeId to_;
   std::uint64_t tag_ = 0;
-  Response response_;
-  Response limits_;
+  std::vector<std::byte> encoded_;  // reused for each response
 
   std::string path_;
   io::DiskOp op_;
