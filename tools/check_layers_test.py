@@ -91,6 +91,7 @@ class PlantedViolations(unittest.TestCase):
 
     def test_a_state_machine_knows_no_other_one_and_no_raft_group(self) -> None:
         for name, allowed, banned in (("src/broker/core/coordinator_host.h", "RaftGroupId id;", "replica::RaftGroup* group;"),
+                                      ("src/broker/cluster/node_reports.h", "RaftGroupId id;", "replica::RaftGroup* group;"),
                                       ("include/esc/txn/a.h", '#include "esc/coord/proposal_queue.h"', '#include "esc/coord/state.h"'),
                                       ("src/broker/transactions/a.h", "coord::ProposalQueue<int> queue;", "Coordinators& groups;"),
                                       ("src/broker/groups/a.h", "txn::Writer writer;", "txn::Coordinator& transactions;"),

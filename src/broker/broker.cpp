@@ -7,10 +7,12 @@
 #include "admin/metadata_receiver.h"
 #include "api/handlers.h"
 #include "cluster/catalog_waiters.h"
+#include "cluster/core_reporter.h"
 #include "cluster/leader_hints.h"
 #include "cluster/limit_survey.h"
 #include "cluster/node_liveness.h"
 #include "cluster/replica_watch.h"
+#include "cluster/report_exchange.h"
 #include "core/service_router.h"
 #include "esc/controller/controller.h"
 #include "fetch/fetch_call.h"
@@ -58,6 +60,7 @@ ESC_COMPONENT(MetadataReceiver, *broker.metadata_receiver_);
 ESC_COMPONENT(ProduceQueue, *broker.produce_queue_);
 ESC_COMPONENT(Quotas, *broker.quotas_);
 ESC_COMPONENT(RecordReader, *broker.record_reader_);
+ESC_COMPONENT(ReportExchange, *broker.report_exchange_);
 ESC_COMPONENT(ServiceRouter, *broker.service_router_);
 ESC_COMPONENT(Transactions, *broker.transactions_);
 #undef ESC_COMPONENT
@@ -81,6 +84,7 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       producer_ids_(std::make_unique<ProducerIds>(rpc())),
       record_reader_(std::make_unique<RecordReader>(context_)),
       replica_watch_(std::make_unique<ReplicaWatch>(context_, rpc())),
+      core_reporter_(std::make_unique<CoreReporter>(context_, *replica_watch_)),
       group_metrics_(std::make_unique<GroupMetrics>(context_, *coordinators_, *replica_watch_,
                                                     request_manager_.response_pool(), metrics)),
       fetch_sessions_(std::make_unique<FetchSessions>(context_, metrics)),
@@ -98,6 +102,10 @@ peer::Rpc& Broker::rpc() {
   return service_router_->rpc();
 }
 
+const catalog::NodeReport* Broker::report_of(NodeId node) const {
+  return report_exchange_->reports().of(node);
+}
+
 void Broker::add_group(replica::RaftGroup& group) {
   context_.add_group(group);
   if (group.id() == catalog::kCatalogGroup) {
@@ -107,8 +115,13 @@ void Broker::add_group(replica::RaftGroup& group) {
     controller_client_ =
         std::make_unique<ControllerClient>(context_, *service_router_, *catalog_follower_, *controller_);
     node_liveness_ = std::make_unique<NodeLiveness>(context_, *service_router_);
+    report_exchange_ = std::make_unique<ReportExchange>(context_, *service_router_);
   }
   metadata_receiver_->on_group_added(group);
+}
+
+void Broker::use_node_links(peer::NodeLinks& links) {
+  service_router_->use_node_links(links);
 }
 
 void Broker::adopt(io::AcceptedSocket socket) {
@@ -135,7 +148,10 @@ void Broker::begin_shutdown() {
 std::uint32_t Broker::do_controller_work(Nanos now) {
   CatalogFollower& follower = *catalog_follower_;
   std::uint32_t work = follower.do_work(now);
-  if (follower.started()) node_liveness_->do_work(now);
+  if (follower.started()) {
+    node_liveness_->do_work(now);
+    report_exchange_->do_work(now);
+  }
   work += controller_->do_work(
       now, {.started = follower.started(), .applied = follower.applied(), .level = follower.level()});
   return work + controller_client_->do_work(now);
@@ -143,10 +159,11 @@ std::uint32_t Broker::do_controller_work(Nanos now) {
 
 std::uint32_t Broker::do_work(Nanos now) {
   request_manager_.begin_iteration(now);
+  if (replica_watch_->do_work(now)) core_reporter_->hurry();
+  core_reporter_->do_work(now);
   std::uint32_t work = controller_ == nullptr ? 0 : do_controller_work(now);
   work += metadata_receiver_->do_work() + coordinators_->do_work(now) + producer_ids_->do_work(now);
   group_metrics_->do_work(now);
-  replica_watch_->do_work(now);
   limit_survey_->do_work(now);
   work += fetches_->do_work();
   clients_->close_outdated_sessions();  // before requests that waited for the catalog resume

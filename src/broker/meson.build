@@ -1,9 +1,10 @@
 module_sources = files(
   'core/access.cpp', 'core/audit.cpp', 'core/cluster_view.cpp', 'core/core_context.cpp', 'core/limits.cpp', 'core/metrics.cpp', 'core/denials.cpp',
-  'core/service_router.cpp', 'core/settings.cpp',
+  'core/raft_group_table.cpp', 'core/service_router.cpp', 'core/settings.cpp',
   'requests/buffer_pool.cpp', 'requests/client_history.cpp', 'requests/clients.cpp', 'requests/connection.cpp', 'requests/authentication.cpp', 'requests/memory_queue.cpp', 'requests/quotas.cpp',
   'requests/connection_detach.cpp', 'requests/connection_mover.cpp', 'requests/request_manager.cpp', 'requests/request_memory.cpp',
   'cluster/client_address.cpp', 'cluster/redirect.cpp', 'cluster/in_sync_message.cpp', 'cluster/catalog_waiters.cpp', 'cluster/leader_hints.cpp',
+  'cluster/core_reporter.cpp', 'cluster/node_reports.cpp', 'cluster/report_exchange.cpp',
   'cluster/limit_survey.cpp', 'cluster/node_liveness.cpp', 'cluster/node_watch.cpp', 'cluster/quorum_status.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
   'produce/produce_queue.cpp', 'produce/produce_round.cpp', 'produce/produce_stream.cpp',
   'produce/producer_ids.cpp', 'produce/record_reader.cpp',

@@ -3,8 +3,10 @@
 #include "admin/catalog_follower.h"
 #include "admin/metadata_receiver.h"
 #include "cluster/catalog_waiters.h"
+#include "cluster/core_reporter.h"
 #include "cluster/quorum_status.h"
 #include "cluster/replica_watch.h"
+#include "cluster/report_exchange.h"
 #include "core/every_core.h"
 #include "core/service_router.h"
 #include "esc/broker/broker.h"
@@ -45,6 +47,9 @@ void Broker::serve(replica::RaftGroup& group, const peer::RpcCaller& caller, Byt
     case peer::kServiceTransactions: return transactions_->on_messages(group, payload);
     case peer::kServiceQuorumRequest: return report_quorum(context_, rpc(), group, caller);
     case peer::kServiceForwardedRequest: return catalog_waiters_->on_request(caller, payload);
+    case peer::kServiceNodeReport:
+      if (group.id() == catalog::kCatalogGroup) report_exchange_->on_report(caller.address.node, payload);
+      return;
     default: break;
   }
   if (group.id() == catalog::kCatalogGroup && catalog_follower_->started())
@@ -62,18 +67,10 @@ void Broker::on_leader_changed(RaftGroupId group, NodeId leader, Term term) {
 }
 
 void Broker::announce_leader(RaftGroupId group, NodeId leader, Term term) {
-  const LeaderView& known = context_.cluster().group(group);
-  LeaderView view = known;
-  if (leader != NodeId(0) && (leader != view.last_leader || view.leader == NodeId(0))) {
-    view.previous_leader = view.last_leader;
-    view.last_leader = leader;
-    view.elected_at = context_.env().clock.now();
-  }
-  if (leader == NodeId(0) && view.leader != NodeId(0)) view.lost_at = context_.env().clock.now();
-  view.leader = leader;
-  view.term = term;
-  notify_every_core<Broker>(context_.router(), [group, view](Broker& target) {
-    target.context().router().group_table().set_leader(group, view);
+  core_reporter_->hurry();
+  notify_every_core<Broker>(context_.router(), [group, leader, term](Broker& target) {
+    CoreContext& context = target.context();
+    context.router().group_table().set_leader(group, leader, term, context.env().clock.now());
     target.rpc().on_leader_changed(group);
   });
 }

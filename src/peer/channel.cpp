@@ -288,7 +288,7 @@ void Links::Channel::on_zero_copy_ended(bool copied) {
   ++links_.stats_.zero_copy_ended;
   if (peer_ == nullptr || peer_->zero_copy_said) return;
   peer_->zero_copy_said = true;
-  links_.log_.info("peer_zero_copy_off", {{"group", links_.options_.group},
+  links_.log_.info("peer_zero_copy_off", {links_.group_field(),
                                           {"peer", peer_->address.node},
                                           {"cause", copied ? "the kernel copies data sent to this peer anyway"
                                                            : "the kernel rejects zero-copy sends"}});
@@ -322,7 +322,9 @@ void Links::Channel::send(std::span<const Outgoing> messages) {
     ESC_ASSERT_MSG(bytes <= links_.options_.payload_bytes_max, "a payload above the link's limit");
     ESC_ASSERT_MSG(pieces.size() <= kMessagesPerSend + kPiecesPerSend, "too many pieces in a send");
     payload.bytes = static_cast<std::uint32_t>(bytes);
-    std::visit([&](const auto& message) { encode(route(), message, payload, header); }, outgoing.message);
+    Route to = route();
+    if (to.group == kNodeLink) to.group = std::get<Service>(outgoing.message).group;
+    std::visit([&](const auto& message) { encode(to, message, payload, header); }, outgoing.message);
     at += kHeaderBytes;
     links_.stats_.bytes_sent += kHeaderBytes + bytes;
   }
@@ -411,8 +413,11 @@ void Links::Channel::deliver(const Header& header, ByteView payload) {
 }
 
 bool Links::Channel::is_sound(const Header& header, ByteView payload) {
-  const Route expected{
-      .from = peer_->address.node, .to = links_.options_.self, .group = links_.options_.group};
+  const bool any_group =
+      links_.options_.group == kNodeLink && std::holds_alternative<Service>(header.message);
+  const Route expected{.from = peer_->address.node,
+                       .to = links_.options_.self,
+                       .group = any_group ? header.route.group : links_.options_.group};
   if (header.route != expected) {
     protocol_error("a message has the wrong sender, receiver or Raft group");
   } else if (crc32c(payload) != header.payload.crc) {
@@ -426,7 +431,9 @@ void Links::Channel::hand_over(const Header& header, ByteView payload) {
   if (const auto* message = std::get_if<raft::Message>(&header.message)) {
     links_.handler_.on_message(*message, payload);
   } else {
-    links_.handler_.on_service(header.route.from, std::get<Service>(header.message), payload);
+    Service service = std::get<Service>(header.message);
+    if (links_.options_.group == kNodeLink) service.group = header.route.group;
+    links_.handler_.on_service(header.route.from, service, payload);
   }
 }
 
@@ -435,7 +442,7 @@ void Links::Channel::protocol_error(std::string_view what) {
   if (datagram_path_ != nullptr) links_.options_.datagram_path.metrics->broken.add();
   links_.log_.log_limited(
       peer_->rejection_limiter, obs::LogLevel::error, "peer_protocol_error",
-      {{"group", links_.options_.group},
+      {links_.group_field(),
        {"peer", peer_->address.node},
        {"cause", what},
        {"fix", "if this repeats, check the network between the nodes and the releases that they run"}});

@@ -38,6 +38,14 @@ std::string_view cause_of(Errc reason) {
 
 }  // namespace
 
+std::vector<PeerAddress> peers_of(const NodeList& nodes, NodeId self) {
+  std::vector<PeerAddress> peers;
+  for (const NodeRecord& record : nodes.nodes) {
+    if (record.node != self) peers.push_back({record.node, record.peer_host, record.peer_port});
+  }
+  return peers;
+}
+
 Links::Links(io::Env env, obs::LogSource log, LinkOptions options, LinkHandler& handler)
     : env_(env),
       log_(log),
@@ -106,6 +114,17 @@ void Links::set_peer(const PeerAddress& address, const PeerAddress& other) {
   if (Channel* const old = std::exchange(peer->dialling, nullptr)) old->close(Errc::closed);
 }
 
+void Links::set_peers(std::span<const PeerAddress> peers, std::span<const PeerAddress> configured) {
+  for (const PeerAddress& peer : peers) {
+    const auto own = std::ranges::find(configured, peer.node, &PeerAddress::node);
+    set_peer(peer, own != configured.end() && *own != peer ? *own : PeerAddress{});
+  }
+  for (const auto& peer : peers_) {
+    const NodeId node = peer->address.node;
+    if (std::ranges::find(peers, node, &PeerAddress::node) == peers.end()) remove_peer(node);
+  }
+}
+
 void Links::remove_peer(NodeId node) {
   Peer* const peer = find(node);
   if (peer == nullptr) return;
@@ -129,7 +148,7 @@ void Links::close(NodeId node, std::string_view why) {
   Peer* const peer = find(node);
   if (peer == nullptr) return;
   log_.log_limited(peer->rejection_limiter, obs::LogLevel::info, "peer_link_closing",
-                   {{"group", options_.group}, {"peer", node}, {"cause", why}});
+                   {group_field(), {"peer", node}, {"cause", why}});
   close_channels(*peer, Errc::closed);
 }
 
@@ -139,8 +158,8 @@ bool Links::connected(const Peer& peer) {
   return peer.active != nullptr || peer.next != nullptr || peer.dialling != nullptr;
 }
 
-bool Links::wants_dial(const Peer& peer) {
-  return !peer.removed && !connected(peer);
+bool Links::wants_dial(const Peer& peer) const {
+  return dialing_ && !peer.removed && !connected(peer);
 }
 
 void Links::dial(Peer& peer, Nanos now) {
@@ -225,8 +244,8 @@ Rejection Links::evaluate(const Hello& hello) const {
   if (std::ranges::find(removed_, hello.from) != removed_.end()) return Rejection::removed;
   const Peer* const peer = find(hello.from);
   // A peer that was not found at its address may dial, unless a newer attempt has already connected.
-  const bool sought = peer != nullptr && peer->astray && peer->active == nullptr && peer->next == nullptr &&
-                      (peer->dialling == nullptr || peer->dialling->connecting());
+  const bool sought = peer != nullptr && (peer->astray || !dialing_) && peer->active == nullptr &&
+                      peer->next == nullptr && (peer->dialling == nullptr || peer->dialling->connecting());
   if (hello.from >= options_.self && !sought) return Rejection::direction;
   return peer == nullptr ? Rejection::unknown_node : Rejection::none;
 }
@@ -318,10 +337,9 @@ void Links::try_promote(Peer& peer) {
   peer.wrong_secrets = 0;
   peer.outage_limiter = kOncePerOutage;
   ++stats_.links_up;
-  log_.info(
-      "peer_link_up",
-      {{"group", options_.group}, {"peer", peer.address.node}, {"encrypted", peer.active->encrypted()}});
-  if (dials(peer.address.node) && !peer.active->dialled()) log_moved(peer);
+  log_.info("peer_link_up",
+            {group_field(), {"peer", peer.address.node}, {"encrypted", peer.active->encrypted()}});
+  if (dialing_ && dials(peer.address.node) && !peer.active->dialled()) log_moved(peer);
   peer.active->go_up();
 }
 
@@ -376,7 +394,7 @@ void Links::link_down(Peer& peer, Errc reason) {
   if (env_.clock.now() - peer.up_since >= kLasting) peer.attempts = 0;
   dial_later(peer, false);
   if (!dials(peer.address.node)) peer.retry_at = env_.clock.now() + options_.ask_after;
-  log_.info("peer_link_down", {{"group", options_.group}, {"peer", peer.address.node}, {"reason", reason}});
+  log_.info("peer_link_down", {group_field(), {"peer", peer.address.node}, {"reason", reason}});
   handler_.on_link_down(peer.address.node, reason);
   try_promote(peer);
 }
@@ -429,7 +447,7 @@ void Links::log_rejection(Peer* peer, NodeId node, Rejection rejection, bool by_
                           const std::string& detail) {
   log_.log_limited(peer != nullptr ? peer->rejection_limiter : unknown_peer_limiter_,
                    rejection_log_level(rejection), "peer_refused",
-                   {{"group", options_.group},
+                   {group_field(),
                     {"peer", node},
                     {"cluster", std::string_view(options_.cluster_name)},
                     {"refused_by", by_peer ? "peer" : "this node"},
@@ -440,7 +458,7 @@ void Links::log_rejection(Peer* peer, NodeId node, Rejection rejection, bool by_
 
 void Links::log_twin(Peer& peer, const std::string& from) {
   log_.log_limited(peer.twin_limiter, obs::LogLevel::error, "two_nodes_with_one_id",
-                   {{"group", options_.group},
+                   {group_field(),
                     {"peer", peer.address.node},
                     {"from", std::string_view(from)},
                     {"cause",
@@ -451,7 +469,7 @@ void Links::log_twin(Peer& peer, const std::string& from) {
 
 void Links::log_moved(const Peer& peer) {
   log_.info("peer_moved",
-            {{"group", options_.group},
+            {group_field(),
              {"peer", peer.address.node},
              {"host", std::string_view(peer.address.host)},
              {"port", peer.address.port},
@@ -466,7 +484,7 @@ void Links::log_failed_handshake(Peer* peer, NodeId node, std::string_view what)
   log_.log_limited(
       peer != nullptr ? peer->rejection_limiter : unknown_peer_limiter_, obs::LogLevel::error,
       "peer_handshake_failed",
-      {{"group", options_.group},
+      {group_field(),
        {"peer", node},
        {"cause", what},
        {"fix", "check that the peer addresses in cluster.nodes belong to running nodes of this cluster"}});
@@ -477,7 +495,7 @@ void Links::log_failed_handshake(Peer* peer, NodeId node, std::string_view what)
 void Links::log_unreachable(Peer& peer, Errc reason) {
   const obs::LogLevel level = options_.group == RaftGroupId(0) ? obs::LogLevel::warn : obs::LogLevel::info;
   log_.log_limited(peer.outage_limiter, level, "peer_unreachable",
-                   {{"group", options_.group},
+                   {group_field(),
                     {"peer", peer.address.node},
                     {"host", std::string_view(peer.target().host)},
                     {"port", peer.target().port},

@@ -160,9 +160,12 @@ void Shard::on_accepted(io::AcceptedSocket socket) {
 
 void Shard::open_peer_listener() {
   if (options_.core != CoreId(0) || options_.peers.empty()) return;
+  if (options_.group.level_max >= peer::kLevelOfNodeLinks) open_node_links();
   peer_listener_ = std::make_unique<PeerListener>(env_, log_, [this](std::unique_ptr<PeerHandoff> visit) {
-    // Raft group 0 sends the rejection if this node does not have the requested Raft group.
     const RaftGroupId group = visit->hello.group;
+    if (group == peer::kNodeLink && node_links_ != nullptr)
+      return node_links_->accept(visit->hello, visit->socket);
+    // Raft group 0 sends the rejection if this node does not have the requested Raft group.
     const CoreId target = placement_.core_of(group.value() < growth_->opened() ? group : RaftGroupId(0));
     if (target == options_.core) return receive_peer(visit.release());
     post(target, {.kind = MessageKind::peer, .visit = visit.release()});
@@ -170,6 +173,32 @@ void Shard::open_peer_listener() {
   if (Status status = peer_listener_->listen(options_.peer_listen_host, options_.peer_listen_port); !status) {
     control_.fail(status.error().message);
   }
+}
+
+void Shard::open_node_links() {
+  peer::LinkOptions links;
+  links.cluster_id = options_.group.cluster_id;
+  links.cluster_name = options_.broker.cluster_id;
+  links.self = options_.broker.node;
+  links.groups = static_cast<std::uint16_t>(options_.broker.first_groups());
+  links.secret = options_.cluster_secret;
+  links.previous_secret = options_.previous_cluster_secret;
+  links.version_max = options_.group.level_max.value();
+  node_links_ = std::make_unique<peer::NodeLinks>(
+      env_, log_, std::move(links), options_.peers, [this](const peer::RpcCaller& sender, ByteView payload) {
+        broker_.on_service(sender.address.group, sender.address.node, sender.service, payload);
+      });
+  broker_.use_node_links(*node_links_);
+}
+
+std::uint32_t Shard::run_node_links(Nanos now) {
+  broker::CoreContext& context = broker_.context();
+  const broker::ClusterView& cluster = context.cluster();
+  if (std::exchange(linked_nodes_version_, cluster.nodes_version()) != cluster.nodes_version())
+    node_links_->set_nodes(cluster.catalog().nodes());
+  node_links_->set_level(cluster.level());
+  context.metrics().node_links.set(static_cast<std::int64_t>(node_links_->links_up()));
+  return node_links_->do_work(now);
 }
 
 void Shard::receive_peer(PeerHandoff* visit) {
@@ -269,6 +298,7 @@ bool Shard::step() {
   if (woke) mesh_.end_sleep(options_.core);
   if (!control_.failed.load(std::memory_order_relaxed)) {
     const Nanos now = loop_.now();
+    if (std::exchange(spun_, false)) broker_.context().add_idle_spin(now - last_iteration_);
     std::uint32_t work = turn(now);
     // A core may sleep only after an iteration without work. If that iteration precedes the poll, one system
     // call both submits and waits. A core that was already busy submits first.
@@ -301,6 +331,7 @@ std::uint32_t Shard::turn(Nanos now) {
   if (phase_ == Phase::stopped) return work;
   work += broker_.do_work(now);
   work += let_groups_work(now);
+  if (node_links_ != nullptr) work += run_node_links(now);
   if (peer_listener_ != nullptr) work += peer_listener_->do_work(now);
   if (options_.core == CoreId(0) && phase_ == Phase::serving) {
     report_whether_serving(now);
@@ -366,9 +397,11 @@ std::uint32_t Shard::advance_phase(Nanos now) {
       // Other cores may need this core's Raft groups until they have drained too.
       if (control_.shards_drained.load(std::memory_order_acquire) < mesh_.cores()) return 0;
       for (const auto& group : groups()) group->begin_shutdown();
+      if (node_links_ != nullptr) node_links_->shutdown();
       if (!std::ranges::all_of(groups(), [](const auto& group) { return group->stopped(); })) return 0;
       if (loop_.disk_ops_in_flight() > 0 || broker_.connection_count() > 0) return 0;
       if (peer_listener_ != nullptr && !peer_listener_->stopped()) return 0;
+      if (node_links_ != nullptr && !node_links_->stopped()) return 0;
       phase_ = Phase::stopped;
       return 1;
     case Phase::stopped: return 0;
@@ -474,6 +507,7 @@ Nanos Shard::next_deadline(Nanos now) const {
   Nanos deadline = now + kSleepMax;
   for (const auto& group : groups()) deadline = std::min(deadline, group->next_deadline());
   if (peer_listener_ != nullptr) deadline = std::min(deadline, peer_listener_->next_deadline());
+  if (node_links_ != nullptr) deadline = std::min(deadline, node_links_->next_deadline());
   return deadline;
 }
 
@@ -487,7 +521,9 @@ void Shard::wait(std::uint32_t work, Nanos now) {
   const bool spin = options_.idle == Idle::spin ||
                     (options_.idle == Idle::adaptive && now - last_work_ < options_.idle_spin);
   if (work > 0 || (spin && !loop_.polls_card()) || !outbox_.empty()) {
-    if (loop_.poll(0) > 0) last_work_ = now;
+    const bool completed = loop_.poll(0) > 0;
+    if (completed) last_work_ = now;
+    spun_ = work == 0 && !completed;
     return;
   }
   asleep_ = mesh_.prepare_sleep(options_.core);  // until the next step begins

@@ -1,6 +1,7 @@
 #include "esc/sim/network.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <utility>
 
@@ -66,6 +67,20 @@ void Network::reset(HostNumber a, HostNumber b) {
     } else {
       fail(end, Errc::io_error);
     }
+  }
+}
+
+void Network::reset_one(HostNumber a, HostNumber b, std::size_t position) {
+  for (const auto& entry : ends_) {
+    const std::array both = {entry.second, entry.second->peer.lock()};
+    const auto is_open = [](const EndPtr& end) { return end != nullptr && !end->gone; };
+    if (both[0]->host != a || both[0]->peer_host != b || !std::ranges::all_of(both, is_open)) continue;
+    if (position-- > 0) continue;
+    for (const EndPtr& end : both) {
+      end->wire.clear();
+      fail(end, Errc::io_error);
+    }
+    return;
   }
 }
 

@@ -22,10 +22,11 @@ using Sent = peer::test::RpcNode::Sent;
 // A node that records everything that its relay sends, applies and replies.
 struct RelayNode : peer::test::RpcNode {
   RelayNode()
-      : relay(rpc, {.linked = [this](NodeId) { return linked; },
-                    .sure = [this](NodeId) { return sure; },
-                    .apply_change = [this](AdminCall& call) { here.push_back(&call); },
-                    .reply = [this](AdminCall& call) { replied.push_back(&call); }}) {}
+      : relay(rpc,
+              {.links_to = [this](NodeId) { return LinkSet{.group_link = linked, .node_link = node_link}; },
+               .sure = [this](NodeId) { return sure; },
+               .apply_change = [this](AdminCall& call) { here.push_back(&call); },
+               .reply = [this](AdminCall& call) { replied.push_back(&call); }}) {}
 
   // Decodes a message as if node 1 had sent it.
   controller::AdminBatch* accept(std::uint64_t tag, ByteView payload) {
@@ -40,6 +41,7 @@ struct RelayNode : peer::test::RpcNode {
   }
 
   bool linked = true;
+  bool node_link = false;
   bool sure = false;
   bool allowed = true;
   AdminRelay::View view{.now = kSecond, .leader = NodeId(2)};
@@ -181,6 +183,18 @@ TEST(AdminRelay, a_creation_whose_answer_is_lost_is_not_made_twice) {
   ASSERT_EQ(node.replied.size(), 1u);
   EXPECT_EQ(node.sent.size(), 1u);
   EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
+}
+
+TEST(AdminRelay, a_call_is_lost_with_the_node_link_but_not_when_that_link_comes_up) {
+  RelayNode node;
+  ask(node, {creation("first")});
+  node.node_link = true;
+  AdminCall* const second = ask(node, {creation("second")});
+  EXPECT_TRUE(node.replied.empty());
+  node.node_link = false;
+  node.turn();
+  EXPECT_EQ(node.replied, std::vector{second});
+  EXPECT_EQ(second->admin_requests[0].outcome.code, ErrorCode::request_timed_out);
 }
 
 TEST(AdminRelay, what_a_leader_has_not_done_when_it_loses_its_office_is_asked_of_the_next) {

@@ -152,10 +152,8 @@ TEST_P(WithoutReplica, the_node_is_not_the_coordinator) {
             Codes{ErrorCode::not_coordinator});
 }
 
-TEST_P(WithoutReplica, a_call_to_its_leader_times_out) {
-  LeaderView view;
-  view.leader = NodeId(2);
-  world.group_table().set_leader(RaftGroupId(1), view);
+TEST_P(WithoutReplica, a_call_to_its_leader_times_out_without_a_node_link) {
+  world.group_table().set_reported(RaftGroupId(1), {.leader = NodeId(2), .term = Term(1)}, 0);
   std::vector<bool> received;
   for (const RaftGroupId group : {RaftGroupId(1), RaftGroupId(0)}) {
     request_producer_id(world.broker->rpc(), group,

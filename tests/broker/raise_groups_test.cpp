@@ -86,10 +86,12 @@ struct LaterGroup : testing::Test {
 
 TEST_F(LaterGroup, gets_partitions_once_somebody_leads_it) {
   const RaftGroupView led = world.broker->context().cluster().group(RaftGroupId(1));
-  world.group_table().set_leader(RaftGroupId(1), LeaderView{});
+  world.group_table().resize(1);  // forgets the leader
+  world.broker->context().cluster().raise_group_count(2);
+  world.set_cores(1);
   ASSERT_EQ(world.create_topic("before", -1, 4), ErrorCode::none);
   EXPECT_EQ(groups_of("before"), (std::vector<std::uint32_t>{0, 0, 0, 0}));
-  world.group_table().set_leader(RaftGroupId(1), led);
+  world.group_table().set_leader(RaftGroupId(1), led.leader, led.term, 0);
   ASSERT_EQ(world.create_topic("after", -1, 4), ErrorCode::none);
   EXPECT_EQ(groups_of("after"), (std::vector<std::uint32_t>{0, 0, 1, 1}));
   add_partitions("before", 7);

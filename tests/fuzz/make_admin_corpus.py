@@ -56,8 +56,14 @@ def in_sync(*nodes):
 
 IN_SYNC = {"one": in_sync(2), "three": in_sync(1, 2, 3), "descending": in_sync(2, 1), "cut": in_sync(1, 2)[:-1], "nobody": in_sync()}
 
+NODE_REPORTS = {
+    "empty": bytes(52),
+    "leader": struct.pack("<q4QIB", 1, 100, 50, 0, 0, 1, 7) + struct.pack("<IIIQQ", 1, 2, 0, 9, 4096)
+    + struct.pack("<IIQQ", 1, 2, 5, 17) + struct.pack("<IIQB", 1, 3, 9, 1) + in_sync(3) + struct.pack("<Q", 12),
+}
+
 if __name__ == "__main__":
-    for target, cases in (("admin_relay_fuzz", CASES), ("in_sync_fuzz", IN_SYNC)):
+    for target, cases in (("admin_relay_fuzz", CASES), ("in_sync_fuzz", IN_SYNC), ("node_report_fuzz", NODE_REPORTS)):
         directory = pathlib.Path(__file__).parent / "corpus" / target
         directory.mkdir(parents=True, exist_ok=True)
         for name, data in cases.items():

@@ -15,6 +15,7 @@ if get_option('fuzz')
     'json_fuzz': 'json',
     'lane_fuzz': 'peer',
     'login_fuzz': 'auth',
+    'node_report_fuzz': 'catalog',
     'peer_codec_fuzz': 'peer',
     'producer_table_fuzz': 'replica',
     'record_batch_fuzz': 'wire',

@@ -271,6 +271,12 @@ void Faults::reset() {
   const auto a = static_cast<sim::HostNumber>(1 + prng_.below(hosts_.size()));
   const bool client = hosts_.size() == 1 || prng_.chance(1, 3);
   const auto b = static_cast<sim::HostNumber>(client ? 101 + prng_.below(5) : 1 + prng_.below(hosts_.size()));
+  if (!client && prng_.chance(1, 2)) {
+    // The node link and the links of the Raft groups can fail separately.
+    const std::size_t position = prng_.below(world_.scenario.groups + 1);
+    world_.trace.event("faults", "connection {} between {} and {} is reset", position, a, b);
+    return world_.network.reset_one(a, b, position);
+  }
   world_.trace.event("faults", "connections between {} and {} are reset", a, b);
   world_.network.reset(a, b);
 }

@@ -149,6 +149,10 @@ class Host {
   void heal();
 
   // --- observation ---
+  [[nodiscard]] std::span<const std::unique_ptr<shard::Shard>> shards() const {
+    if (node_ == nullptr) return {};
+    return node_->shards();
+  }
   [[nodiscard]] replica::RaftGroup* group(RaftGroupId id) const;
   // Which life of its data of the group the node has shown last; 0: none since its disk was replaced.
   [[nodiscard]] raft::Incarnation incarnation(RaftGroupId id) const;
@@ -186,10 +190,6 @@ class Host {
   [[nodiscard]] Status request_reconfigurations();
   [[nodiscard]] bool makes_mistake(Mistake mistake) const {
     return world_.injected_bug != nullptr && world_.injected_bug->mistake == mistake;
-  }
-  [[nodiscard]] std::span<const std::unique_ptr<shard::Shard>> shards() const {
-    if (node_ == nullptr) return {};
-    return node_->shards();
   }
   [[nodiscard]] std::uint32_t saved_later_groups();
   void build();

@@ -472,6 +472,14 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .nodes = 3,
      .surround = interrupt_copies,
      .transactions = true},
+    {.name = "any_report_names_leader",
+     .what = "the report of a deposed leader overrides that of its successor",
+     .seeds = 50,
+     .apply =
+         [](shard::ShardOptions& options) {
+           options.broker.injected_bug = broker::InjectedBug::any_report_names_leader;
+         },
+     .nodes = 3},
     {.name = "log_start_not_told",
      .what = "a resynchronized replica also has the partition's deleted records",
      .seeds = 400,

@@ -19,6 +19,7 @@
 #include "lag_watcher.h"
 #include "node_operator.h"
 #include "raft_group_adder.h"
+#include "report_checks.h"
 #include "retention_producer.h"
 #include "topic_recreator.h"
 #include "topics.h"
@@ -225,6 +226,9 @@ bool Simulation::consumers_have_all() const {
 void Simulation::tick() {
   if (growth_ != nullptr) growth_->advance(phase_ != Phase::chaos);
   faults_.supervise();
+  for (const auto& host : hosts_) {
+    if (const std::string why = wrong_reported_leader(*host, world_); !why.empty()) model_.fail(why);
+  }
   if (phase_ == Phase::audit) note_audited();
   if (phase_complete()) {
     advance();
@@ -381,6 +385,7 @@ std::string Simulation::converged() const {
       }
     }
   }
+  if (std::string why = outdated_report(hosts_); !why.empty()) return why;
   if (tenant_ == nullptr) return {};
   return passing_topic();
 }

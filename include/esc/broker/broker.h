@@ -13,10 +13,18 @@
 #include "esc/peer/rpc.h"
 #include "esc/replica/raft_group_observer.h"
 
+namespace esc::catalog {
+struct NodeReport;
+}
+
 namespace esc::controller {
 class CommittedCatalog;
 class Controller;
 }  // namespace esc::controller
+
+namespace esc::peer {
+class NodeLinks;
+}
 
 namespace esc::broker {
 
@@ -26,6 +34,7 @@ class CatalogFollower;
 class Clients;
 class ControllerClient;
 class Coordinators;
+class CoreReporter;
 class Fetches;
 class FetchSessions;
 class GroupMetrics;
@@ -40,6 +49,7 @@ class ProducerIds;
 class Quotas;
 class RecordReader;
 class ReplicaWatch;
+class ReportExchange;
 class ServiceRouter;
 class Transactions;
 struct ProducePath;
@@ -53,7 +63,8 @@ class Broker final : public replica::RaftGroupObserver {
 
   // --- called by the event loop of the core ----------------------------------------------------------
   void add_group(replica::RaftGroup& group);
-  void adopt(io::AcceptedSocket socket);  // takes over a client connection
+  void use_node_links(peer::NodeLinks& links);  // only on the controller's core
+  void adopt(io::AcceptedSocket socket);        // takes over a client connection
   std::uint32_t do_work(Nanos now);
   // Stops starting new work, and responds immediately to waiting Fetch requests.
   void begin_shutdown();
@@ -75,10 +86,11 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] Authenticator& authenticator() { return *authenticator_; }
   [[nodiscard]] Quotas& quotas() { return *quotas_; }
   [[nodiscard]] peer::Rpc& rpc();
-  // Only the controller's core may use these three. The last two exist once Raft group 0 is open.
+  // Only the controller's core may use these four. The last three exist once Raft group 0 is open.
   [[nodiscard]] const controller::CommittedCatalog& committed_catalog() const { return *committed_catalog_; }
   [[nodiscard]] const controller::Controller& controller() const { return *controller_; }
   [[nodiscard]] CatalogFollower& catalog_follower() { return *catalog_follower_; }
+  [[nodiscard]] const catalog::NodeReport* report_of(NodeId node) const;  // null if there is no current one
   [[nodiscard]] Coordinators& coordinators() { return *coordinators_; }
   [[nodiscard]] Transactions& transactions() { return *transactions_; }
   [[nodiscard]] CatalogWaiters& catalog_waiters() { return *catalog_waiters_; }
@@ -106,11 +118,12 @@ class Broker final : public replica::RaftGroupObserver {
   RequestManager request_manager_;
   std::unique_ptr<Authenticator> authenticator_;
   std::unique_ptr<controller::CommittedCatalog> committed_catalog_;
-  // The next four are null on other cores than the controller's.
+  // The next five are null on other cores than the controller's.
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<CatalogFollower> catalog_follower_;
   std::unique_ptr<ControllerClient> controller_client_;
   std::unique_ptr<NodeLiveness> node_liveness_;
+  std::unique_ptr<ReportExchange> report_exchange_;
   std::unique_ptr<Coordinators> coordinators_;
   std::unique_ptr<Transactions> transactions_;
   std::unique_ptr<CatalogWaiters> catalog_waiters_;
@@ -123,6 +136,7 @@ class Broker final : public replica::RaftGroupObserver {
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<RecordReader> record_reader_;
   std::unique_ptr<ReplicaWatch> replica_watch_;
+  std::unique_ptr<CoreReporter> core_reporter_;
   std::unique_ptr<GroupMetrics> group_metrics_;
   std::unique_ptr<FetchSessions> fetch_sessions_;
   std::unique_ptr<ProducePath> produce_path_;

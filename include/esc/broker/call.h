@@ -72,6 +72,9 @@ struct Call {
   Gather* gather = nullptr;
 };
 
+// The `done` callback of a call that has no result.
+inline void ignore_reply(Call&) {}
+
 // Work that is too slow for an event loop. It runs on a background thread (a side thread) and may access
 // only the data that it was given. Calls run concurrently and may complete in any order.
 struct SideCall {

@@ -85,6 +85,10 @@ class CoreContext {
   // Must run on all cores before any core adds one of the new Raft groups.
   void raise_group_count(catalog::RaftGroupCount count);
 
+  // Returns the time for which the core has polled without finding work.
+  [[nodiscard]] Nanos idle_spin() const { return idle_spin_; }
+  void add_idle_spin(Nanos time) { idle_spin_ += time; }
+
   [[nodiscard]] Nanos started_at() const { return started_at_; }
   // Returns true after begin_shutdown(). Components must then start no new work.
   [[nodiscard]] bool shutting_down() const { return shutdown_at_ != 0; }
@@ -108,6 +112,7 @@ class CoreContext {
   std::vector<replica::RaftGroup*> local_groups_;
   const bool knows_clients_;  // True if a listener requires authentication or accepts client certificates.
   Nanos authorization_known_until_ = 0;
+  Nanos idle_spin_ = 0;
   const Nanos started_at_;
   Nanos shutdown_at_ = 0;  // 0 until shutdown begins
 };

@@ -31,6 +31,10 @@ struct BrokerMetrics {
   obs::Counter& connections_rejected;
   obs::Counter& connections_throttled;
   obs::Counter& connections_moved;
+  obs::Counter& node_link_messages;
+  obs::Gauge& node_links;
+  obs::Gauge& node_reports;
+  obs::Gauge& load_percent;
   const obs::Gauge& datagram_open_links;  // updated by this core's peer links
   obs::Gauge& connections;
   obs::Histogram& produce_latency;

@@ -50,6 +50,7 @@ enum class InjectedBug : std::uint8_t {
   nonce_by_suffix,           // accepts a SCRAM nonce if only its suffix matches
   join_not_awaited,          // acknowledges a transactional batch before the coordinator knows of it
   stable_is_high_watermark,  // serves open transactions to read_committed consumers
+  any_report_names_leader,   // ignores the terms when two nodes report that they lead a Raft group
   // A coordinator that has just lost leadership mistakes the new leader's Raft entries for its own.
   deposed_coordinator_responds,
   staged_offsets_stable  // returns a committed offset that an open transaction may change

@@ -1,6 +1,9 @@
 // One core's knowledge of where each Raft group of the cluster runs. It includes the Raft groups of other
 // cores, and those of which this node has no replica.
 //
+// A leader has two sources: the local replica, and the reports of the other nodes. The reports decide if the
+// local replica is missing, or knows no leader and has a lower term. The order of updates does not matter.
+//
 // Threading: one instance per core. Other cores send updates as calls.
 #pragma once
 
@@ -14,16 +17,21 @@
 
 namespace esc::broker {
 
-struct LeaderView {
+// What one source knows about the leader of a Raft group.
+struct KnownLeader {
+  NodeId leader{};  // 0 if unknown
+  Term term{};
+  std::vector<NodeId> in_sync{};
+  bool operator==(const KnownLeader&) const = default;
+};
+
+struct RaftGroupView {
   NodeId leader;  // 0 if unknown; names this node only after it is ready to assign offsets
   Term term;
   NodeId last_leader;  // the most recent known leader; 0 if there was none since startup
   NodeId previous_leader;
   Nanos elected_at = 0;  // when this node learned that `last_leader` was elected
   Nanos lost_at = 0;     // when `leader` last changed from a node to unknown
-};
-
-struct RaftGroupView : LeaderView {
   // The nodes that have a replica, with the most preferred leader first.
   std::vector<NodeId> replicas;
   // The in-sync replicas that the leader last reported, sorted by id. The list is empty if there is no leader
@@ -50,19 +58,29 @@ class RaftGroupTable {
   // Returns a counter of changes to the cores.
   [[nodiscard]] std::uint64_t cores_version() const { return cores_version_; }
 
-  void set_leader(RaftGroupId id, const LeaderView& view) {
-    static_cast<LeaderView&>(groups_[id.value()]) = view;
-  }
+  [[nodiscard]] const KnownLeader& reported(RaftGroupId id) const { return groups_[id.value()].reported; }
+
+  // These two store the knowledge of the local replica.
+  void set_leader(RaftGroupId id, NodeId leader, Term term, Nanos now);
+  void set_in_sync(RaftGroupId id, const std::vector<NodeId>& nodes);
+  void set_reported(RaftGroupId id, const KnownLeader& reported, Nanos now);
   void set_replicas(RaftGroupId id, std::vector<NodeId> nodes) {
     groups_[id.value()].replicas = std::move(nodes);
   }
-  void set_in_sync(RaftGroupId id, const std::vector<NodeId>& nodes) { groups_[id.value()].in_sync = nodes; }
   void set_core(RaftGroupId id, std::optional<CoreId> core) {
     if (std::exchange(groups_[id.value()].core, core) != core) ++cores_version_;
   }
 
  private:
-  std::vector<RaftGroupView> groups_;  // indexed by Raft group id
+  struct Entry : RaftGroupView {
+    void choose_leader(Nanos now);
+    void choose_in_sync();
+
+    KnownLeader local;
+    KnownLeader reported;
+  };
+
+  std::vector<Entry> groups_;  // indexed by Raft group id
   std::uint64_t cores_version_ = 0;
 };
 

@@ -25,6 +25,9 @@ inline constexpr std::uint8_t kMessageLayout = 1;
 inline constexpr std::uint32_t kHeaderBytes = 192;          // three cache lines
 inline constexpr std::uint32_t kMessageMagic = 0x4d435345;  // "ESCM"
 
+// The Raft group in the handshake of a node link (node_links.h).
+inline constexpr RaftGroupId kNodeLink{UINT32_MAX};
+
 // These values are part of the wire protocol. Never reuse one.
 enum class MessageType : std::uint8_t {
   append_entries = 1,
@@ -44,10 +47,11 @@ enum class MessageType : std::uint8_t {
 struct Service {
   std::uint16_t kind = 0;
   std::uint64_t tag = 0;
+  RaftGroupId group{};  // the addressed Raft group; used only on a node link
   bool operator==(const Service&) const = default;
 };
 
-// The sender, receiver and Raft group of a message. They are constant for each direction of a link.
+// The sender, receiver and Raft group of a message. On a node link, only the Raft group varies.
 struct Route {
   NodeId from{};
   NodeId to{};

@@ -1,9 +1,10 @@
-// Links manages the connections between a Raft group's local replica and its peers. A link is one
-// authenticated TCP connection to a peer node. It is up once both sides have proved that they know the
-// cluster secret.
+// Links manages the connections between a Raft group's local replica and its peers, or those of NodeLinks. A
+// link is one authenticated TCP connection to a peer node. It is up once both sides have proved that they
+// know the cluster secret.
 //
 // The node with the lower id dials (connects), and the other node receives the socket through accept(). The
-// node with the higher id may dial instead if it is no longer reachable at its known address.
+// node with the higher id may dial instead if it is no longer reachable at its known address, or if its peer
+// does not dial at all.
 //
 // A new connection from a peer waits until the old one has closed, so on_link_down() always precedes the next
 // on_link_up(). If the old connection stays alive, two processes are using the same node id, and the first
@@ -39,6 +40,7 @@
 #include <variant>
 #include <vector>
 
+#include "esc/base/node_record.h"
 #include "esc/base/units.h"
 #include "esc/io/env.h"
 #include "esc/obs/log.h"
@@ -93,6 +95,9 @@ struct PeerAddress {
   std::uint16_t port = 0;
   bool operator==(const PeerAddress&) const = default;
 };
+
+// Returns the peer addresses of all nodes except `self`.
+[[nodiscard]] std::vector<PeerAddress> peers_of(const NodeList& nodes, NodeId self);
 
 // One message passed to Links::send().
 struct Outgoing {
@@ -164,6 +169,12 @@ class Links {
   // Removes a peer and closes its link. on_link_down() follows if the link was up. An unknown node is
   // ignored.
   void remove_peer(NodeId node);
+  // Replaces all peers. A different address in `configured` becomes a peer's second address, because all
+  // nodes may have moved.
+  void set_peers(std::span<const PeerAddress> peers, std::span<const PeerAddress> configured);
+  // While `dialing` is false, this node opens no connections and accepts those of all peers. The default is
+  // true.
+  void set_dialing(bool dialing) { dialing_ = dialing; }
   // Sets the nodes whose connections are rejected with Rejection::removed.
   void set_removed(std::vector<NodeId> nodes) { removed_ = std::move(nodes); }
 
@@ -218,7 +229,7 @@ class Links {
   // Returns an unused channel, or null if the limit on channels is reached.
   [[nodiscard]] Channel* take_channel();
   void dial(Peer& peer, Nanos now);
-  [[nodiscard]] static bool wants_dial(const Peer& peer);
+  [[nodiscard]] bool wants_dial(const Peer& peer) const;
   // Returns true if the peer has a link, a connection waiting to become the link, or a dial in progress.
   [[nodiscard]] static bool connected(const Peer& peer);
   // Schedules the next connection attempt. If `rejected` is true, the backoff is at its maximum.
@@ -250,6 +261,10 @@ class Links {
   void log_rejection(Peer* peer, NodeId node, Rejection rejection, bool by_peer, const std::string& detail);
   void log_failed_handshake(Peer* peer, NodeId node, std::string_view what);
   void log_unreachable(Peer& peer, Errc reason);
+  // Names the Raft group in a log message. A node link appears as -1.
+  [[nodiscard]] obs::Field group_field() const {
+    return {"group", static_cast<std::int32_t>(options_.group.value())};
+  }
   [[nodiscard]] Nonce fresh_nonce();
   [[nodiscard]] ByteView secret() const { return as_bytes(options_.secret); }
   // Logs that a second process is using the peer's node id.
@@ -269,6 +284,7 @@ class Links {
   obs::LogLimiter unknown_peer_limiter_;  // limits log messages about unknown nodes
   std::uint64_t nonces_made_ = 0;
   std::vector<NodeId> removed_;
+  bool dialing_ = true;
   bool shut_down_ = false;
   // True while peers_ contains removed peers that have not been freed yet.
   bool peers_removed_ = false;

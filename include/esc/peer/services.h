@@ -32,6 +32,7 @@ inline constexpr std::uint16_t kServiceOffsetRead = 83;
 inline constexpr std::uint16_t kServiceOffsetReadIndex = 84;
 inline constexpr std::uint16_t kServiceCoresRequest = 85;
 inline constexpr std::uint16_t kServiceCores = 86;
+inline constexpr std::uint16_t kServiceNodeReport = 87;
 
 // Returns true if the message belongs to a pending call of Rpc, and false if it needs a handler.
 [[nodiscard]] constexpr bool is_response(std::uint16_t kind) {

@@ -22,6 +22,7 @@
 #include "esc/broker/broker.h"
 #include "esc/io/loop.h"
 #include "esc/obs/metrics.h"
+#include "esc/peer/node_links.h"
 #include "esc/replica/raft_group.h"
 #include "esc/ring/mesh.h"
 #include "esc/shard/node_control.h"
@@ -126,6 +127,8 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   // Warns once if authentication is required but no user exists.
   void look_for_users();
   void open_peer_listener();
+  void open_node_links();
+  std::uint32_t run_node_links(Nanos now);
   void receive_peer(PeerHandoff* visit);
   void post(CoreId to, const Message& message);
   std::uint32_t flush_outbox();
@@ -149,6 +152,8 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   RaftGroupManager groups_;
   std::unique_ptr<RaftGroupGrowth> growth_;      // set only on core 0
   std::unique_ptr<PeerListener> peer_listener_;  // set only on core 0 of a node that has peers
+  std::unique_ptr<peer::NodeLinks> node_links_;  // likewise
+  std::uint64_t linked_nodes_version_ = 0;       // the node list that `node_links_` has
   struct Pending {
     CoreId to;
     Message message;
@@ -159,6 +164,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   std::atomic<std::uint64_t> turns_{0};
   Phase phase_ = Phase::recovered;
   bool asleep_ = false;  // the core was marked as sleeping in the mesh before the last poll
+  bool spun_ = false;    // the last iteration and its poll found no work and did not sleep
   Nanos last_work_ = 0;
   Nanos last_iteration_ = 0;
   Nanos drain_deadline_ = 0;

@@ -67,6 +67,9 @@ class Network {
   [[nodiscard]] bool blocked(HostNumber from, HostNumber to) const { return blocked_.contains({from, to}); }
   // Resets every connection between the two hosts.
   void reset(HostNumber a, HostNumber b);
+  // Resets one of the connections that are established between the two hosts. The oldest has position 0. Does
+  // nothing if there is no such connection.
+  void reset_one(HostNumber a, HostNumber b, std::size_t position);
   // Flips one bit of the byte at `position` in the next send from one host to the other that is long enough.
   void flip_bit(HostNumber from, HostNumber to, std::size_t position) { flips_[{from, to}] = position; }
   // Kills the host's process, with its listeners and connections. If `power` is true, the call simulates a

@@ -6,6 +6,7 @@
 
 #include <optional>
 
+#include "../core/link_set.h"
 #include "esc/broker/core_context.h"
 #include "esc/broker/request.h"
 #include "esc/controller/operations.h"
@@ -39,6 +40,7 @@ struct AdminCall : ControllerCall<controller::AdminBatch>, ListNode<AdminCall> {
   // AdminRelay uses the following fields on the forwarding node.
   peer::Rpc::Tag tag = 0;  // valid while `asked` is set
   NodeId asked;            // the node whose response is awaited; 0 if none
+  LinkSet links;           // the links to `asked` when the call was sent
   // If the node `asked` loses leadership, the relay waits for its response until this time.
   Nanos last_word_until = 0;
   std::size_t requested_changes = 0;  // the number of admin requests that were sent to `asked`

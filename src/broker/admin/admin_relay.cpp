@@ -120,7 +120,7 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
 // Returns true to stop waiting for the node that received the call. A deposed leader gets a grace period only
 // if its response is reliable (Hooks::sure) and some request is not idempotent.
 bool AdminRelay::should_stop_waiting(AdminCall& call, const View& view) {
-  if (!hooks_.linked(call.asked)) return true;
+  if (hooks_.links_to(call.asked).lacks_any_of(call.links)) return true;
   if (call.asked == view.leader) return false;
   const auto may_repeat = [](const catalog::CatalogRequest& admin_request) {
     return admin_request.settled || admin_request.repeatable();
@@ -142,6 +142,7 @@ void AdminRelay::ask(AdminCall& call, const View& view) {
   if (tag) {
     call.tag = *tag;
     call.asked = view.leader;
+    call.links = hooks_.links_to(view.leader);
     call.find_for = call.find_until - view.now;
     call.last_word_until = 0;
     call.deadline = view.now + response_timeout(call);

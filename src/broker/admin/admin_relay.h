@@ -30,7 +30,7 @@ class AdminRelay {
 
   // Callbacks into the rest of the broker.
   struct Hooks {
-    std::function<bool(NodeId)> linked;
+    std::function<LinkSet(NodeId)> links_to;
     // Returns true if NOT_CONTROLLER (41) from that node guarantees that a request will never be applied.
     // Release 0.1.0 does not guarantee this.
     std::function<bool(NodeId)> sure;

@@ -15,11 +15,11 @@ constexpr peer::RpcMethod kRenewLease{.kind = peer::kServiceLease,
 
 }  // namespace
 
-void AuthorizationWatch::do_work(Index sent) {
+void AuthorizationWatch::do_work(Index sent, NodeId leader) {
   // Hold a lease in observe mode too, so that clients need not wait when enforcement begins.
   const bool needs_lease =
       context_.is_secured() || context_.options().authorization == catalog::AuthorizationMode::observe;
-  if (needs_lease && context_.cluster().level() >= FeatureLevel(3)) ask();
+  if (needs_lease && leader != NodeId(0) && context_.cluster().level() >= FeatureLevel(3)) ask();
   if (lease_.extend(sent)) {
     notify_every_core(context_.router(), [until = lease_.until()](CoreContext& target) {
       target.set_authorization_known_until(until);

@@ -21,8 +21,9 @@ class AuthorizationWatch {
   AuthorizationWatch(CoreContext& context, peer::Rpc& rpc) : context_(context), rpc_(rpc) {}
 
   // `sent` is the catalog index up to which all changes have been sent to every core. A core then receives
-  // the extended lease after the new users and ACLs.
-  void do_work(Index sent);
+  // the extended lease after the new users and ACLs. `leader` is the source of the catalog, or 0. A leader
+  // that only a report names may have another history, so its catalog index would prove nothing.
+  void do_work(Index sent, NodeId leader);
 
  private:
   void ask();

@@ -21,7 +21,7 @@ ControllerClient::ControllerClient(CoreContext& context, ServiceRouter& services
       local_(local),
       authorization_(context, services.rpc()),
       addresses_(context.options().own_record()),
-      relay_(services.rpc(), {.linked = [&services](NodeId node) { return services.linked(node); },
+      relay_(services.rpc(), {.links_to = [&services](NodeId node) { return services.links_to(node); },
                               .sure =
                                   [&services](NodeId node) {
                                     return services.level_max(node) >= controller::kLevelOfCatalogProgress;
@@ -51,7 +51,7 @@ void ControllerClient::request_levels(FeatureLevelCall& call) {
 
 std::uint32_t ControllerClient::do_work(Nanos now) {
   const NodeId leader = follower_.leader() == context_.options().node ? NodeId(0) : follower_.leader();
-  if (follower_.started()) authorization_.do_work(follower_.sent());
+  if (follower_.started()) authorization_.do_work(follower_.sent(), follower_.leader());
   if (leader != NodeId(0)) {
     if (follower_.started() && services_.linked(leader)) report_address(now, leader);
     report_progress(leader);

@@ -1,6 +1,6 @@
 // The message in which a Raft leader reports the in-sync replicas to its followers (service 69 in
-// docs/formats/peer.md). Delivery is at most once, so the leader repeats it periodically. Reports from an
-// earlier leader do not count.
+// docs/formats/peer.md) below feature level 4. Delivery is at most once, so the leader repeats it
+// periodically. Reports from an earlier leader do not count.
 //
 // Threading: one core. Memory: a few node ids.
 #pragma once

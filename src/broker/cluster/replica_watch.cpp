@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "../core/every_core.h"
+#include "esc/peer/node_links.h"
 #include "esc/peer/services.h"
 #include "esc/raft/core.h"
 
@@ -13,14 +14,16 @@ constexpr Nanos kInSyncBehindMax = 10 * kSecond;
 
 }  // namespace
 
-void ReplicaWatch::do_work(Nanos now) {
-  if (now < next_) return;
+bool ReplicaWatch::do_work(Nanos now) {
+  if (now < next_) return false;
   next_ = now + kInterval;
+  bool changed = false;
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     Watched& watched = groups_[group->id().value()];
     measure(*group, watched, now);
-    look(*group, watched, now);
+    if (look(*group, watched, now)) changed = true;
   }
+  return changed;
 }
 
 void ReplicaWatch::measure(const replica::RaftGroup& group, Watched& watched, Nanos now) const {
@@ -53,7 +56,8 @@ std::optional<Nanos> ReplicaWatch::behind(RaftGroupId group, NodeId member, Nano
   return found == lags.end() ? std::nullopt : std::optional(found->second.behind(now));
 }
 
-void ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos now) {
+bool ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos now) {
+  const bool without_reports = context_.cluster().level() < peer::kLevelOfNodeLinks;
   seen_.clear();
   if (group.leading()) {
     seen_.push_back(context_.options().node);
@@ -62,20 +66,21 @@ void ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos
         seen_.push_back(peer.node);
     }
     std::ranges::sort(seen_);
-  } else {
+  } else if (without_reports) {
     const auto heard = watched.heard.of(group.leader(), group.term());
     seen_.assign(heard.begin(), heard.end());
   }
   const bool changed = seen_ != watched.told;
-  if (group.leading() && (changed || now >= watched.report_again)) {
+  if (without_reports && group.leading() && (changed || now >= watched.report_again)) {
     notify_members(group);
     watched.report_again = now + kReportAgain;
   }
-  if (!changed) return;
+  if (!changed) return false;
   watched.told = seen_;
   notify_every_core(context_.router(), [id = group.id(), nodes = seen_](CoreContext& target) {
     target.router().group_table().set_in_sync(id, nodes);
   });
+  return true;
 }
 
 void ReplicaWatch::notify_members(const replica::RaftGroup& group) {

@@ -1,9 +1,9 @@
 // Monitors the Raft groups of one core for in-sync replicas, replication lag and stalled WAL writes.
 // Metadata, metrics, health pages and `esctl` all use these results.
 //
-// The leader computes the in-sync set and reports it to its followers, which use the latest report. The set
-// is unknown while there is no leader. Changes are published to every core, so Metadata needs no cross-core
-// calls.
+// The leader computes the in-sync set, which the other nodes learn from its node report. Below feature level
+// 4, the leader sends the set to its followers instead. The set is unknown while there is no leader. Changes
+// are published to every core, so Metadata needs no cross-core calls.
 //
 // Threading: one core. Memory: a few node ids per Raft group.
 #pragma once
@@ -29,7 +29,11 @@ class ReplicaWatch {
 
   ReplicaWatch(CoreContext& context, peer::Rpc& rpc)
       : context_(context), rpc_(rpc), groups_(context.options().groups_capacity()) {}
-  void do_work(Nanos now);
+  // Returns true if an in-sync set has changed.
+  bool do_work(Nanos now);
+  [[nodiscard]] const std::vector<NodeId>& in_sync(RaftGroupId group) const {
+    return groups_[group.value()].told;
+  }
   void on_in_sync(RaftGroupId group, NodeId from, std::uint64_t term, ByteView payload) {
     groups_[group.value()].heard.take(from, term, payload);
   }
@@ -48,7 +52,7 @@ class ReplicaWatch {
     DiskWatch disk;
   };
 
-  void look(const replica::RaftGroup& group, Watched& watched, Nanos now);
+  [[nodiscard]] bool look(const replica::RaftGroup& group, Watched& watched, Nanos now);
   void measure(const replica::RaftGroup& group, Watched& watched, Nanos now) const;
   void notify_members(const replica::RaftGroup& group);
 

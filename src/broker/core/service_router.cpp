@@ -2,14 +2,13 @@
 
 #include <utility>
 
+#include "esc/peer/node_links.h"
 #include "esc/peer/services.h"
 
 namespace esc::broker {
 namespace {
 
 constexpr std::uint64_t kTagStream = 0x74616773;
-
-void ignore_reply(Call&) {}
 
 }  // namespace
 
@@ -20,7 +19,8 @@ ServiceRouter::ServiceRouter(CoreContext& context, Serve serve)
   to_self_timer_.context = this;
   to_self_timer_.fire = [](io::Timer& timer) {
     auto& self = *static_cast<ServiceRouter*>(timer.context);
-    for (const auto& message : std::exchange(self.to_self_, {})) self.deliver(*message);
+    for (const auto& message : std::exchange(self.to_self_, {}))
+      self.deliver(message->envelope, message->payload);
   };
 }
 
@@ -38,36 +38,84 @@ FeatureLevel ServiceRouter::level_max(NodeId node) const {
   return group == nullptr ? FeatureLevel(0) : group->level_max(node);
 }
 
+LinkSet ServiceRouter::links_to(NodeId node) const {
+  return {.group_link = linked(node), .node_link = node_links_ != nullptr && node_links_->up(node)};
+}
+
+void ServiceRouter::set_reported_leader(RaftGroupId group, const KnownLeader& reported) {
+  const NodeId before = leader(group);
+  context_.router().group_table().set_reported(group, reported, context_.env().clock.now());
+  if (leader(group) != before) rpc_.on_leader_changed(group);
+}
+
 NodeId ServiceRouter::leader(RaftGroupId group) const {
   return context_.router().group_table().leader(group);
 }
 
 bool ServiceRouter::send(peer::RpcAddress to, peer::Service service, ByteView payload) {
-  const Router& router = context_.router();
-  const NodeId self = context_.options().node;
-  const std::optional<CoreId> core = router.group_table().core(to.group);
-  if (core == router.self() && to.node != self) return send_on_link(to, service, payload);
-  if (core) post(*core, {.address = {to.group, self}, .service = service}, to.node, payload);
-  return core.has_value();
+  if (to.node == context_.options().node) {
+    const Envelope envelope{to, service, Path::handler};
+    const std::optional<CoreId> core = core_for(envelope);
+    if (core) post(*core, envelope, payload);
+    return core.has_value();
+  }
+  if (context_.cluster().level() < peer::kLevelOfNodeLinks)
+    return route({to, service, Path::group_link}, payload);
+  if (service.kind == peer::kServiceTransactions)
+    return route({to, service, Path::group_link, Path::node_link}, payload);
+  return route({to, service, Path::node_link, Path::group_link}, payload);
 }
 
 void ServiceRouter::receive(const peer::RpcCaller& sender, ByteView payload) {
-  const Router& router = context_.router();
-  if (!peer::is_response(sender.service.kind)) {
-    if (replica::RaftGroup* const group = router.replica_of(sender.address.group))
-      serve_(*group, sender, payload);
-    return;
-  }
-  const CoreId core = peer::Rpc::core_of(sender.service.tag);
-  if (core == router.self()) return rpc_.on_response(sender, payload);
-  // An earlier process may have had more cores.
-  if (core.value() < router.cores()) post(core, sender, context_.options().node, payload);
+  route({sender.address, sender.service, Path::handler}, payload);
 }
 
-void ServiceRouter::post(CoreId core, const peer::RpcCaller& sender, NodeId to, ByteView payload) {
+std::optional<CoreId> ServiceRouter::core_for(const Envelope& envelope) const {
+  if (envelope.path == Path::node_link) return kControllerCore;
+  const Router& router = context_.router();
+  if (envelope.path == Path::group_link || !peer::is_response(envelope.service.kind))
+    return router.group_table().core(envelope.address.group);
+  const CoreId caller = peer::Rpc::core_of(envelope.service.tag);
+  // An earlier process may have had more cores.
+  return caller.value() < router.cores() ? std::optional(caller) : std::nullopt;
+}
+
+bool ServiceRouter::route(const Envelope& envelope, ByteView payload) {
+  const std::optional<CoreId> core = core_for(envelope);
+  if (!core) return fall_back(envelope, payload);
+  if (*core == context_.router().self()) return deliver(envelope, payload);
+  post(*core, envelope, payload);
+  return true;
+}
+
+bool ServiceRouter::deliver(const Envelope& envelope, ByteView payload) {
+  const auto& [address, service, path, fallback] = envelope;
+  if (path == Path::node_link) {
+    if (node_links_ == nullptr || !node_links_->send(address, service, payload))
+      return fall_back(envelope, payload);
+    context_.metrics().node_link_messages.add();
+    return true;
+  }
+  replica::RaftGroup* const group = context_.router().replica_of(address.group);
+  if (path == Path::group_link)
+    return (group != nullptr && group->send_service(address.node, service, payload)) ||
+           fall_back(envelope, payload);
+  if (peer::is_response(service.kind)) {
+    rpc_.on_response({address, service}, payload);
+    return true;
+  }
+  if (group != nullptr) serve_(*group, {address, service}, payload);
+  return group != nullptr;
+}
+
+bool ServiceRouter::fall_back(const Envelope& envelope, ByteView payload) {
+  return envelope.fallback != Path::none &&
+         route({envelope.address, envelope.service, envelope.fallback}, payload);
+}
+
+void ServiceRouter::post(CoreId core, const Envelope& envelope, ByteView payload) {
   auto message = std::make_unique<Message>();
-  message->sender = sender;
-  message->to = to;
+  message->envelope = envelope;
   message->payload.assign(payload.begin(), payload.end());
   Router& router = context_.router();
   if (core != router.self())
@@ -77,18 +125,8 @@ void ServiceRouter::post(CoreId core, const peer::RpcCaller& sender, NodeId to, 
 }
 
 void ServiceRouter::arrive(Message& message) {
-  deliver(message);
+  deliver(message.envelope, message.payload);
   context_.router().reply(message);
-}
-
-void ServiceRouter::deliver(const Message& message) {
-  if (message.to == context_.options().node) return receive(message.sender, message.payload);
-  send_on_link({message.sender.address.group, message.to}, message.sender.service, message.payload);
-}
-
-bool ServiceRouter::send_on_link(peer::RpcAddress to, peer::Service service, ByteView payload) {
-  replica::RaftGroup* const group = context_.router().replica_of(to.group);
-  return group != nullptr && group->send_service(to.node, service, payload);
 }
 
 }  // namespace esc::broker

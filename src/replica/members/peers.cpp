@@ -76,9 +76,7 @@ Peers::Peers(RaftGroupParts& parts)
   options.datagram_path = context.options.datagram_path;
   links_ = std::make_unique<peer::Links>(context.env, context.logger, options,
                                          static_cast<peer::LinkHandler&>(*this));
-  for (const peer::PeerAddress& peer : configured_) {
-    if (peer.node != context.options.node) add(peer);
-  }
+  connect(configured_);
 }
 
 // --- receiving ---
@@ -316,31 +314,21 @@ void Peers::drop_slow_link(Nanos now) {
 
 // --- node list ---
 
-// A sender is never destroyed, because the kernel may still read its buffers and there are few node ids. The
-// configured address is a fallback for the replicated one, because all nodes may have moved.
-void Peers::add(const peer::PeerAddress& peer) {
-  if (sender(peer.node) == nullptr)
-    senders_.push_back(std::make_unique<PeerSender>(peer.node, own_message_bytes_max()));
-  const auto configured = std::ranges::find(configured_, peer.node, &peer::PeerAddress::node);
-  const bool differs = configured != configured_.end() && *configured != peer;
-  links_->set_peer(peer, differs ? *configured : peer::PeerAddress{});
+// A sender is never destroyed, because the kernel may still read its buffers and there are few node ids.
+void Peers::connect(const std::vector<peer::PeerAddress>& peers) {
+  for (const peer::PeerAddress& peer : peers) {
+    if (sender(peer.node) == nullptr)
+      senders_.push_back(std::make_unique<PeerSender>(peer.node, own_message_bytes_max()));
+  }
+  links_->set_peers(peers, configured_);
 }
 
 void Peers::set_nodes(const NodeList& nodes) {
   if (nodes.nodes.empty()) return;
   nodes_ = nodes;
-  std::vector<peer::PeerAddress>& known = parts_.context.options.peers;
-  std::vector<peer::PeerAddress> peers;
-  for (const NodeRecord& record : nodes.nodes) {
-    if (record.node == parts_.context.options.node) continue;
-    peers.push_back({record.node, record.peer_host, record.peer_port});
-    add(peers.back());
-  }
-  for (const peer::PeerAddress& peer : known) {
-    if (std::ranges::find(peers, peer.node, &peer::PeerAddress::node) == peers.end())
-      links_->remove_peer(peer.node);
-  }
-  known = std::move(peers);
+  RaftGroupOptions& options = parts_.context.options;
+  options.peers = peer::peers_of(nodes, options.node);
+  connect(options.peers);
   links_->set_removed(nodes.removed);
   parts_.membership->set_peers();
   widened_ = false;
@@ -363,10 +351,9 @@ void Peers::connect_to_all_configured() {
   widened_ = true;
   std::vector<peer::PeerAddress>& known = parts_.context.options.peers;
   for (const peer::PeerAddress& peer : configured_) {
-    if (std::ranges::find(known, peer.node, &peer::PeerAddress::node) != known.end()) continue;
-    known.push_back(peer);
-    add(peer);
+    if (std::ranges::find(known, peer.node, &peer::PeerAddress::node) == known.end()) known.push_back(peer);
   }
+  connect(known);
   links_->set_removed({});
   parts_.membership->set_peers();
 }

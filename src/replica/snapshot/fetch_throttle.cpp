@@ -15,6 +15,8 @@ constexpr Nanos kKeepSlotAfterFetch = kSecond;
 }  // namespace
 
 void FetchThrottle::refresh_limits(Nanos now) {
+  // The first request may precede the limits, and the fetch may then be busy with its files for a while.
+  if (holds_slot_ && claimed_ != limits().priority) holds_slot_ = claim(limits().priority, now, INT64_MAX);
   const NodeId leader = group_.log.core().leader();
   if (now < next_refresh_ || leader == NodeId(0) || peers_->level_max(leader) < kLevelOfCopyLimits ||
       group_.context.options.level_max < kLevelOfCopyLimits)
@@ -31,6 +33,7 @@ CopyLimits FetchThrottle::limits() const {
 }
 
 bool FetchThrottle::claim(CopyPriority priority, Nanos now, Nanos until) {
+  claimed_ = priority;
   return group_.context.owner.claim_copy({.direction = CopyDirection::in,
                                           .holder = group_.context.options.id.value(),
                                           .priority = priority,

@@ -18,7 +18,8 @@ class FetchThrottle {
  public:
   FetchThrottle(RaftGroupState& group, const std::unique_ptr<Peers>& peers) : group_(group), peers_(peers) {}
 
-  // Asks the leader for the limits at intervals. Call it while a fetch is in progress.
+  // Asks the leader for the limits at intervals, and applies a new priority. Call it while a fetch is in
+  // progress.
   void refresh_limits(Nanos now);
   void on_limits(ByteView payload);
 
@@ -44,7 +45,8 @@ class FetchThrottle {
   std::optional<CopyLimits> limits_;  // unset until the leader responds, which earlier releases never do
   Nanos next_refresh_ = 0;
   bool holds_slot_ = false;
-  bool wait_logged_ = false;  // during the current fetch
+  CopyPriority claimed_ = CopyPriority::routine;  // the priority of the last claim
+  bool wait_logged_ = false;                      // during the current fetch
   Nanos not_before_ = 0;
   Nanos admitted_at_ = 0;
   std::optional<Nanos> unanswered_since_;

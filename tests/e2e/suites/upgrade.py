@@ -5,6 +5,7 @@ What a level brings has a line in NEWS: it must not work before `esctl cluster u
 
 import itertools
 import json
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -51,6 +52,10 @@ class News:
     what: str
     works: Callable[[Cluster], bool]                          # asked until it does
     prepare: Callable[[Cluster], None] = lambda cluster: None  # with all nodes of the release before
+
+
+def has_node_links(cluster: Cluster) -> bool:
+    return any(re.search("peer_link_up.*group=-1", node.log()) for node in cluster.alive())
 
 
 def write_quiet(cluster: Cluster) -> None:
@@ -297,6 +302,7 @@ def go_up_for_good(context: Context, old: Path, old_level: int, refusal: str) ->
     told = go_up_and_back_and_up(context, cluster, old, traffic)
     check_equal(levels(context, cluster), (old_level, dict.fromkeys((1, 2, 3), LEVEL)), "before it is finalized")
     check_news(cluster, old_level)
+    check(not has_node_links(cluster), "a node link has opened before the upgrade is finalized")
     if old_level >= 3:
         cluster.create_topic("aborted-before", 3)
         writer = Transactor(cluster, "before").init()
@@ -317,6 +323,7 @@ def go_up_for_good(context: Context, old: Path, old_level: int, refusal: str) ->
     replace(context, cluster, late, new, traffic)
     check_equal(levels(context, cluster)[0], LEVEL, "the level")
     check_news(cluster, LEVEL)
+    eventually(lambda: has_node_links(cluster), what="the nodes open node links")
     check_equal(late.stop(), 0, "exit code")  # with a checkpoint of the new level
     refuses_to_start(late, old, refusal)
     traffic.goes_on("without a node that is too old")

@@ -1,0 +1,74 @@
+// The report that each node sends to every other node (docs/formats/peer.md, "Node reports"). It tells a node
+// about the Raft groups of which that node has no replica.
+//
+// The functions do no I/O.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "esc/base/bytes.h"
+#include "esc/base/ids.h"
+#include "esc/base/units.h"
+
+namespace esc::catalog {
+
+struct ReportedDisk {
+  std::uint64_t total_bytes = 0;  // 0 if unknown
+  std::uint64_t free_bytes = 0;
+  bool operator==(const ReportedDisk&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.total_bytes, self.free_bytes); }
+};
+
+struct ReportedReplica {
+  RaftGroupId group{};
+  CoreId core{};
+  std::uint64_t incarnation = 0;
+  std::uint64_t bytes = 0;  // the stored records of its partitions
+  bool operator==(const ReportedReplica&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.group, self.core, self.incarnation, self.bytes);
+  }
+};
+
+struct ReportedMember {
+  NodeId node{};
+  std::uint64_t incarnation = 0;
+  bool voter = false;
+  bool operator==(const ReportedMember&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.node, self.incarnation, self.voter); }
+};
+
+// A Raft group that the sender leads.
+struct LedGroup {
+  RaftGroupId group{};
+  Term term{};
+  Index configuration_index{};            // a committed index at which `members` are in force
+  std::vector<ReportedMember> members{};  // the voters, then the learners
+  std::vector<NodeId> in_sync{};          // ascending; empty until the leader has determined them
+  Index catalog_index{};                  // the catalog that the leader's core has applied
+  bool operator==(const LedGroup&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.group, self.term, self.configuration_index, self.members, self.in_sync, self.catalog_index);
+  }
+};
+
+struct NodeReport {
+  WallMs wall_ms = 0;
+  ReportedDisk data_disk{};
+  ReportedDisk wal_disk{};                   // all zero if the WAL is on the data disk
+  std::vector<std::uint8_t> load_percent{};  // indexed by core
+  std::vector<ReportedReplica> replicas{};
+  std::vector<LedGroup> led{};
+  bool operator==(const NodeReport&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.wall_ms, self.data_disk, self.wal_disk, self.load_percent, self.replicas, self.led);
+  }
+};
+
+[[nodiscard]] std::vector<std::byte> encode_node_report(const NodeReport& report);
+// Returns nullopt if the bytes are malformed. A later release may append fields, which are ignored.
+[[nodiscard]] std::optional<NodeReport> decode_node_report(ByteView bytes);
+
+}  // namespace esc::catalog

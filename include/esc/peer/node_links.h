@@ -1,0 +1,72 @@
+// One link to every other node, for the services between brokers (docs/formats/peer.md, "Node links"). Unlike
+// the links of a Raft group, it also connects nodes that share no replica.
+//
+// Earlier releases reject such a link, so a node dials only once it knows that the cluster has feature level
+// 4. It accepts links before that, because it may be the last node to learn of the level.
+//
+// Threading: core 0. Memory: see Links, plus up to kQueueBytes per peer. Lifetime: as for Links.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "esc/base/feature_level.h"
+#include "esc/peer/links.h"
+#include "esc/peer/rpc.h"
+#include "esc/peer/service_queue.h"
+
+namespace esc::peer {
+
+inline constexpr FeatureLevel kLevelOfNodeLinks{4};
+
+class NodeLinks final : private LinkHandler {
+ public:
+  static constexpr std::size_t kQueueBytes = 4 * kMiB;
+
+  using Deliver = std::function<void(const RpcCaller& sender, ByteView payload)>;
+
+  // The constructor sets `group`, `version_min` and `settled` in the options. `configured` has the peers of
+  // the configuration file.
+  NodeLinks(io::Env env, obs::LogSource log, LinkOptions options, std::vector<PeerAddress> configured,
+            Deliver deliver);
+
+  // Replaces the configured peers with the cluster's node list, unless that is empty.
+  void set_nodes(const NodeList& nodes);
+  // Sets the cluster's feature level.
+  void set_level(FeatureLevel level);
+  void accept(const Hello& hello, io::AcceptedSocket socket) { links_.accept(hello, socket); }
+
+  [[nodiscard]] bool up(NodeId node) const { return links_.up(node); }
+  [[nodiscard]] std::uint64_t links_up() const { return links_.stats().links_up - links_.stats().links_down; }
+  // Queues a copy of the message. Returns false if the link is down or has no room for it.
+  [[nodiscard]] bool send(RpcAddress to, Service service, ByteView payload);
+
+  // Sends the queued messages, dials and enforces timeouts. Returns the amount of work done.
+  std::uint32_t do_work(Nanos now);
+  [[nodiscard]] Nanos next_deadline() const { return links_.next_deadline(); }
+  void shutdown() { links_.shutdown(); }
+  [[nodiscard]] bool stopped() const { return links_.stopped(); }
+
+ private:
+  void on_link_up(NodeId node) override { queues_.try_emplace(node, kQueueBytes); }
+  void on_link_down(NodeId node, Errc) override { queues_.at(node).clear(); }
+  void on_message(const raft::Message& message, ByteView payload) override;
+  void on_service(NodeId node, Service service, ByteView payload) override;
+  void on_sent(NodeId node) override { queues_.at(node).sent(); }
+  bool on_sent_may_wait(NodeId node) override { return queues_.at(node).empty(); }
+  void on_link_doubted(NodeId node) override;
+  // The links of the Raft groups handle and report this case.
+  [[nodiscard]] bool on_other_group_count(std::uint16_t) override { return true; }
+
+  [[nodiscard]] LinkOptions complete(LinkOptions options) const;
+  std::uint32_t flush(NodeId node, ServiceQueue& queue);
+
+  const std::vector<PeerAddress> configured_;
+  const Deliver deliver_;
+  std::map<NodeId, ServiceQueue> queues_;  // one for each node that has had a link
+  FeatureLevel level_;
+  Links links_;
+};
+
+}  // namespace esc::peer

@@ -1,0 +1,72 @@
+#include "core_reporter.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "esc/broker/process_inspector.h"
+#include "esc/peer/node_links.h"
+#include "report_exchange.h"
+
+namespace esc::broker {
+
+void StoredBytes::step(const replica::RaftGroup& group) {
+  const std::vector<replica::Partition*>& partitions = group.partitions();
+  const std::size_t end = std::min(partitions.size(), next_ + kPartitionsPerStep);
+  for (; next_ < end; ++next_) sum_ += partitions[next_]->stored_bytes();
+  if (next_ < partitions.size()) return;
+  bytes_ = std::exchange(sum_, 0);
+  next_ = 0;
+}
+
+void CoreReporter::do_work(Nanos now) {
+  if (now < next_look_) return;
+  next_look_ = now + ReplicaWatch::kInterval;
+  const bool due = now - measured_at_ >= ReportExchange::kInterval;
+  if (due) measure_load(now);
+  if (context_.cluster().level() < peer::kLevelOfNodeLinks || context_.cluster().nodes().size() < 2) return;
+  auto call = std::make_unique<CoreReportCall>();
+  CoreReport& report = call->report;
+  report.load_percent = load_percent_;
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    StoredBytes& stored = stored_[group->id()];
+    stored.step(*group);
+    report.replicas.push_back({.group = group->id(),
+                               .core = context_.router().self(),
+                               .incarnation = group->incarnation().value(),
+                               .bytes = stored.bytes()});
+    if (group->leading()) report.led.push_back(describe_led(*group));
+  }
+  call->changed = report.led != led_ || report.replicas.size() != replicas_;
+  if (!call->changed && !due) return;
+  led_ = report.led;
+  replicas_ = report.replicas.size();
+  context_.router().call<&ReportExchange::on_core_report, &ignore_reply>(kControllerCore, std::move(call));
+}
+
+void CoreReporter::measure_load(Nanos now) {
+  const Nanos since = std::exchange(measured_at_, now);
+  const ProcessInspector* const inspector = context_.options().inspector;
+  if (inspector == nullptr) return;
+  const Nanos cpu = inspector->describe_core(context_.router().self()).cpu_us * kMicrosecond;
+  const Nanos before = std::exchange(worked_, cpu - context_.idle_spin());
+  load_percent_ =
+      static_cast<std::uint8_t>(std::clamp<Nanos>(100 * (worked_ - before) / (now - since), 0, 100));
+  context_.metrics().load_percent.set(load_percent_);
+}
+
+catalog::LedGroup CoreReporter::describe_led(const replica::RaftGroup& group) const {
+  const auto& [index, members] = group.core().configurations().entry_in_force_at(group.commit_index());
+  catalog::LedGroup led{.group = group.id(),
+                        .term = group.term(),
+                        .configuration_index = index,
+                        .in_sync = watch_.in_sync(group.id()),
+                        .catalog_index = context_.cluster().catalog().applied()};
+  for (const NodeId node : members.voters)
+    led.members.push_back({node, members.incarnation_of(node).value(), true});
+  for (const NodeId node : members.learners)
+    led.members.push_back({node, members.incarnation_of(node).value(), false});
+  return led;
+}
+
+}  // namespace esc::broker

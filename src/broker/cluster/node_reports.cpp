@@ -1,0 +1,30 @@
+#include "node_reports.h"
+
+namespace esc::broker {
+
+bool NodeReports::expire(Nanos now, const std::function<bool(NodeId)>& linked) {
+  const auto expired = [&](const auto& entry) {
+    return now - entry.second.at >= kLifetime || !linked(entry.first);
+  };
+  return std::erase_if(received_, expired) > 0;
+}
+
+const catalog::NodeReport* NodeReports::of(NodeId node) const {
+  const auto found = received_.find(node);
+  return found == received_.end() ? nullptr : &found->second.report;
+}
+
+std::vector<KnownLeader> NodeReports::leaders(std::uint32_t groups) const {
+  std::vector<KnownLeader> leaders(groups);
+  for (const auto& [node, received] : received_) {
+    for (const catalog::LedGroup& led : received.report.led) {
+      if (led.group.value() >= groups) continue;  // the sender learned of an added Raft group first
+      KnownLeader& known = leaders[led.group.value()];
+      if (led.term > known.term || injected_bug_ == InjectedBug::any_report_names_leader)
+        known = {.leader = node, .term = led.term, .in_sync = led.in_sync};
+    }
+  }
+  return leaders;
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,80 @@
+#include "report_exchange.h"
+
+#include <utility>
+
+#include "../core/every_core.h"
+#include "esc/io/disk_report.h"
+#include "esc/peer/services.h"
+
+namespace esc::broker {
+
+void ReportExchange::on_core_report(CoreReportCall& call) {
+  cores_.resize(context_.router().cores());
+  cores_[call.origin.value()] = std::move(call.report);
+  if (call.changed) next_look_ = next_report_ = 0;
+  context_.router().reply(call);
+}
+
+void ReportExchange::on_report(NodeId from, ByteView payload) {
+  std::optional<catalog::NodeReport> report = catalog::decode_node_report(payload);
+  if (!report) return;
+  reports_.take(from, *std::move(report), context_.env().clock.now());
+  publish_leaders();
+}
+
+void ReportExchange::do_work(Nanos now) {
+  constexpr Nanos kLookInterval = 10 * kMillisecond;
+  if (now < next_look_) return;
+  next_look_ = now + kLookInterval;
+  if (reports_.expire(now, [this](NodeId node) { return !services_.links_to(node).empty(); }))
+    publish_leaders();
+  if (!cores_.empty()) send_reports(now);
+}
+
+// A Raft group without a reported leader keeps its last term, so that its leader epoch does not decrease.
+void ReportExchange::publish_leaders() {
+  context_.metrics().node_reports.set(static_cast<std::int64_t>(reports_.size()));
+  const RaftGroupTable& table = context_.router().group_table();
+  std::vector<KnownLeader> leaders = reports_.leaders(table.size());
+  std::vector<std::pair<RaftGroupId, KnownLeader>> changed;
+  for (RaftGroupId id(0); id.value() < leaders.size(); ++id) {
+    KnownLeader& leader = leaders[id.value()];
+    if (leader.leader == NodeId(0)) leader.term = table.reported(id).term;
+    if (leader != table.reported(id)) changed.emplace_back(id, std::move(leader));
+  }
+  if (changed.empty()) return;
+  notify_every_core<ServiceRouter>(context_.router(), [changed = std::move(changed)](ServiceRouter& target) {
+    for (const auto& [id, leader] : changed) target.set_reported_leader(id, leader);
+  });
+}
+
+// A node also gets the report again when one of its links comes up or fails.
+void ReportExchange::send_reports(Nanos now) {
+  if (now >= next_report_) {
+    next_report_ = now + kInterval;
+    informed_.clear();
+  }
+  std::vector<std::byte> payload;
+  for (const NodeView& view : context_.cluster().nodes()) {
+    const NodeId node = view.record.node;
+    const LinkSet links = services_.links_to(node);
+    if (std::exchange(informed_[node], links) == links || links.empty()) continue;
+    if (payload.empty()) payload = catalog::encode_node_report(own_report());
+    services_.rpc().notify({catalog::kCatalogGroup, node}, {.kind = peer::kServiceNodeReport}, payload);
+  }
+}
+
+catalog::NodeReport ReportExchange::own_report() const {
+  const io::DiskSpaces disks = io::report_disk(context_.env().disk).space;
+  catalog::NodeReport report{.wall_ms = context_.env().clock.wall_ms(),
+                             .data_disk = {disks.data.total_bytes, disks.data.free_bytes},
+                             .wal_disk = {disks.log.total_bytes, disks.log.free_bytes}};
+  for (const CoreReport& core : cores_) {
+    report.load_percent.push_back(core.load_percent);
+    report.replicas.insert(report.replicas.end(), core.replicas.begin(), core.replicas.end());
+    report.led.insert(report.led.end(), core.led.begin(), core.led.end());
+  }
+  return report;
+}
+
+}  // namespace esc::broker
