@@ -85,14 +85,17 @@ TEST(CatchingUp, a_restarted_follower_whose_memory_is_full_learns_from_messages_
   follower.crash();
   follower.options.ring_memory = ByteSpan(follower.memory, kRingBytes / 2);
   world.boot(follower.number);
-  ASSERT_TRUE(
-      world.run_until([&] { return follower.group->commit_index() == leader.group->commit_index(); }));
+  ASSERT_TRUE(world.run_until([&] { return follower.group->caught_up(); }));
   world.node(follower.number % 3 + 1).crash();
 
   // All is on the follower's disk, nothing on the leader's: nothing is committed.
-  leader.loop->disk().stall_until(world.clock.now() + 150 * kMillisecond, "/wal");
+  const Nanos stalled_until = world.clock.now() + 150 * kMillisecond;
+  leader.loop->disk().stall_until(stalled_until, "/wal");
   while (follower.group->stats().appends_dropped == 0) {
-    ASSERT_TRUE(append_record(leader, 8000).has_value());
+    ASSERT_LT(world.clock.now(), stalled_until);
+    // An append does not wake the leader's loop, so the ring may fill before the next heartbeat.
+    const auto appended = append_record(leader, 8000);
+    ASSERT_TRUE(appended.has_value() || appended.error() == Errc::busy);
     world.run_for(kMillisecond);
   }
   const auto known = [&] {

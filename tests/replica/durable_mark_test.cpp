@@ -91,6 +91,7 @@ TEST(DurableMark, the_reset_of_a_log_says_nothing_about_a_term_that_waits_to_be_
     ClusterNode& fetching = world.node(world.leader()->number % 3 + 1);
     fetching.crash();
     for (int i = 0; i < 40; ++i) ASSERT_NO_FATAL_FAILURE(append(world, 8000));
+    world.run_for(kSecond);  // the leader's checkpoints release its WAL
     world.boot(fetching.number);
     world.run_for(kSecond);
     const Index before = fetching.group->core().log().snapshot_index();

@@ -124,6 +124,7 @@ TEST_F(Levels, who_meets_a_level_to_come_stops_and_says_why) {
   ClusterNode& node = follower();
   restart_as(node, kOld);
   world.boot(node.number);
+  ASSERT_TRUE(commits());  // a new entry ends the leader's probing
   const auto follows = [&] { return node.group->commit_index() == world.leader()->group->commit_index(); };
   ASSERT_TRUE(world.run_until(follows));
   world.leader()->group->raise_level(kNew);
