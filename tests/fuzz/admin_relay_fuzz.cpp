@@ -20,7 +20,7 @@ void require(bool condition) {
 struct Node : peer::test::RpcNode {
   bool replied = false;
   AdminRelay relay{rpc,
-                   {.linked = [](NodeId) { return true; },
+                   {.links_to = [](NodeId) { return LinkSet{.node_link = true}; },
                     .sure = [](NodeId) { return false; },
                     .apply_change = [](AdminCall&) {},
                     .reply = [this](AdminCall&) { replied = true; }}};
