@@ -27,10 +27,6 @@ namespace asio = boost::asio;
 namespace http = boost::beast::http;
 using asio::ip::tcp;
 
-// After the last response, the server drains the client's input. Otherwise, a TCP reset could make the
-// client's kernel discard the response (RFC 9112, 9.6).
-constexpr auto kLingerTime = std::chrono::seconds(1);
-constexpr std::size_t kLingerBytesMax = 256 * 1024;
 constexpr std::string_view kText = "text/plain; charset=utf-8";
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
@@ -335,20 +331,15 @@ void HttpSession::write(HttpResponse answer, ResponseForm manner) {
   write_response(std::move(answer), manner, std::move(next));
 }
 
+// The server discards input until the client closes the connection. Closing with unread input would reset the
+// connection (RFC 9112, 9.6), and many clients read no response after a failed write. A rejected request
+// therefore gets as much time as an accepted one.
 void HttpSession::finish() {
   ErrorCode ignored;
   stream_.send_close_notify();
   stream_.next_layer().socket().shutdown(tcp::socket::shutdown_send, ignored);
-  expire_after(kLingerTime);
-  linger();
-}
-
-void HttpSession::linger() {
-  stream_.tcp().async_read_some(asio::buffer(discarded_),
-                                [self = shared_from_this()](const ErrorCode& error, std::size_t bytes) {
-                                  self->lingered_ += bytes;
-                                  if (!error && self->lingered_ < kLingerBytesMax) self->linger();
-                                });
+  expire_after(std::chrono::nanoseconds(shared_.limits.request_timeout));
+  discard([](bool) {});
 }
 
 // Returns true if the client has already closed the connection.

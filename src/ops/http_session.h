@@ -93,7 +93,6 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   [[nodiscard]] bool left();
   void discard(Sent taken);
   void finish();
-  void linger();
   void watch();
 
   HttpShared& shared_;
@@ -112,7 +111,6 @@ class HttpSession final : public HttpExchange, public std::enable_shared_from_th
   bool gone_ = false;                  // the client disconnected during streaming
   std::unique_ptr<WebSocket> socket_;  // after open_socket()
   std::array<char, 1024> discarded_{};
-  std::size_t lingered_ = 0;
 };
 
 }  // namespace esc::ops

@@ -55,8 +55,10 @@ class Client {
       if (sent <= 0) break;
       bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
+    send_failed_ = send_failed_ || !bytes.empty();
     return *this;
   }
+  [[nodiscard]] bool send_failed() const { return send_failed_; }
   void end_sending() { ::shutdown(fd_, SHUT_WR); }
 
   // The status line and the headers of the next response; empty if they did not arrive.
@@ -114,6 +116,7 @@ class Client {
   }
 
   int fd_;
+  bool send_failed_ = false;
   bool connected_ = false;
   std::string received_;
 };

@@ -200,6 +200,15 @@ TEST_F(HttpServerTest, closes_connections_that_send_no_whole_request_in_time) {
   expect_alive();
 }
 
+TEST_F(HttpServerTest, closes_a_connection_whose_rejected_body_never_ends) {
+  serve({.request_timeout = 200 * kMillisecond});
+  Client endless = client();
+  endless.send("POST /hello HTTP/1.1\r\nHost: n\r\nTransfer-Encoding: chunked\r\n\r\n");
+  for (int i = 0; i < 3000 && !endless.send("1\r\nx\r\n").send_failed(); ++i)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  EXPECT_TRUE(endless.send_failed());
+}
+
 TEST_F(HttpServerTest, serves_others_while_a_client_takes_its_response_slowly) {
   serve({.response_timeout = 3600 * kSecond});
   Client slow = client(4096);

@@ -61,6 +61,21 @@ TEST_F(HttpSiteTest, passes_bodies_of_every_framing_on_one_connection) {
   EXPECT_EQ(client.send(chunked("/", 3)).receive().status, 413) << "the limit applies again";
 }
 
+// Python's http.client and Java's HttpURLConnection read no response after a failed write.
+TEST_F(HttpSiteTest, lets_a_client_finish_sending_a_rejected_request) {
+  const std::string large(32 * kMiB, 'x');  // more than the socket buffers hold
+  const std::string sized = "Content-Length: " + std::to_string(large.size()) + "\r\n\r\n" + large;
+  const std::pair<std::string, int> requests[] = {{"POST / HTTP/1.1\r\nHost: n\r\n" + sized, 413},
+                                                  {chunked("/", 600), 413},
+                                                  {"POST / HTTP/1.1\r\nHost: n\r\nHost\r\n" + sized, 400},
+                                                  {"GET / HTTP/1.1\r\nHost: n\r\nCookie: " + large, 431}};
+  for (const auto& [request, status] : requests) {
+    Client sender(server->port());
+    EXPECT_FALSE(sender.send(request).send_failed()) << status;
+    EXPECT_EQ(sender.receive().status, status);
+  }
+}
+
 TEST_F(HttpSiteTest, sends_100_continue_to_a_client_that_waits_for_it) {
   client.send("POST / HTTP/1.1\r\nHost: n\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
   EXPECT_EQ(client.receive_head(), "HTTP/1.1 100 Continue\r\n");

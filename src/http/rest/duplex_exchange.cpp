@@ -14,7 +14,6 @@ namespace {
 
 constexpr Nanos kEndComesWithin = 50 * kMillisecond;  // wait for the body's end after its first object
 constexpr Nanos kWordsTakenWithin = 30 * kSecond;
-constexpr Nanos kLastWordTakenWithin = 1 * kSecond;
 
 }  // namespace
 
@@ -88,7 +87,7 @@ Task<void> DuplexExchange::end() {
   if (heard_all_ && !rejects_) co_return;
   if (heard_all_ && !gone_) {
     writing_now_.run(discard());
-    co_await said_.wait(kLastWordTakenWithin);
+    co_await said_.wait(ops::HttpLimits().request_timeout);
   }
   exchange_.close();
 }
