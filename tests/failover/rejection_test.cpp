@@ -30,6 +30,30 @@ class FailoverOfOutsiders : public Failover {
     EXPECT_LE(response.received_at - response.sent_at, 2100 * kMillisecond);
     EXPECT_EQ(produce(leader()).outcome, kSuccess);
   }
+
+  // Returns a follower that runs on the data of another cluster, which has the same id and the same secret.
+  Host& start_with_foreign_data(Configure configure = {}) {
+    const std::uint32_t number = GetParam().groups % 3 + 1;
+    sim::FileSystem::Copy foreign;
+    {
+      ClusterOptions options = GetParam();
+      options.seed += 100;
+      Cluster other(options);
+      for (const auto& host : other.nodes()) host->boot();
+      other.run_until("the other cluster is healthy", [&] { return other.healthy(); });
+      KafkaClient creator(other);
+      for (const std::string_view topic : {"a", "b", "c", "d"})  // its catalog index is higher
+        EXPECT_EQ(creator.await(creator.create_topic(other.node(1), topic, 1)).outcome, kSuccess);
+      foreign = other.node(number).files().copy();
+    }
+    start(std::move(configure));
+    cluster().node(number).crash(sim::CrashKind::process);
+    Host& rejected = cluster().add_outsider(number);
+    rejected.files().put_back(foreign);
+    rejected.boot();
+    cluster().run_for(2600 * kMillisecond);
+    return rejected;
+  }
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, FailoverOfOutsiders, testing::ValuesIn(kTwoSeeds));
 
@@ -71,30 +95,30 @@ TEST_P(FailoverOfOutsiders, a_node_that_was_removed_is_rejected) {
   expect_rejection(removed, "was removed from the cluster", "LEADER_NOT_AVAILABLE");
 }
 
-// The other cluster has the same id and the same secret.
 TEST_P(FailoverOfOutsiders, a_node_with_the_data_of_another_cluster_is_rejected) {
-  const std::uint32_t number = GetParam().groups % 3 + 1;
-  sim::FileSystem::Copy foreign;
-  {
-    ClusterOptions options = GetParam();
-    options.seed += 100;
-    Cluster other(options);
-    for (const auto& host : other.nodes()) host->boot();
-    other.run_until("the other cluster is healthy", [&] { return other.healthy(); });
-    foreign = other.node(number).files().copy();
-  }
-  start();
-  cluster().node(number).crash(sim::CrashKind::process);
-  Host& rejected = cluster().add_outsider(number);
-  rejected.files().put_back(foreign);
-  rejected.boot();
-  cluster().run_for(2600 * kMillisecond);
+  const Host& rejected = start_with_foreign_data();
   EXPECT_GE(cluster().count_log(leader(), "member_refused", "belongs to another cluster"), 1u);
   EXPECT_GE(cluster().count_log(rejected, "member_refused", "belongs to another cluster"), 1u);
   EXPECT_EQ(rejected.group(group())->leader(), NodeId(0));
   // The rejected node passes the request on to the controller.
   EXPECT_EQ(metadata(rejected).leader, static_cast<std::int32_t>(leader().number()));
   expect_undisturbed_clients();
+}
+
+// Its ACLs are those of the other cluster, whatever its catalog index is.
+TEST_P(FailoverOfOutsiders, a_node_with_the_data_of_another_cluster_gets_no_authorization_lease) {
+  const Host& rejected = start_with_foreign_data([](const Host&, shard::ShardOptions& options) {
+    options.broker.listener_rules = {{}, {.requires_authentication = true}};
+  });
+  broker::CoreContext& context = rejected.shards()[0]->broker().context();
+  broker::RaftGroupTable& table = context.router().group_table();
+  table.set_leader(catalog::kCatalogGroup, NodeId(0), Term(0),
+                   cluster().now());  // the reported term is higher
+  ASSERT_NE(table.leader(catalog::kCatalogGroup), NodeId(0));
+  cluster().run_for(2 * kSecond);
+  ASSERT_TRUE(context.is_secured());
+  EXPECT_FALSE(context.knows_authorization());
+  EXPECT_TRUE(leader().shards()[0]->broker().context().knows_authorization());
 }
 
 TEST_P(Failover, a_clone_is_rejected_and_the_original_keeps_its_links) {
