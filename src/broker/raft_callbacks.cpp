@@ -68,10 +68,8 @@ void Broker::on_leader_changed(RaftGroupId group, NodeId leader, Term term) {
 
 void Broker::announce_leader(RaftGroupId group, NodeId leader, Term term) {
   core_reporter_->hurry();
-  notify_every_core<Broker>(context_.router(), [group, leader, term](Broker& target) {
-    CoreContext& context = target.context();
-    context.router().group_table().set_leader(group, leader, term, context.env().clock.now());
-    target.rpc().on_leader_changed(group);
+  notify_every_core<ServiceRouter>(context_.router(), [group, leader, term](ServiceRouter& target) {
+    target.set_local_leader(group, leader, term);
   });
 }
 

@@ -322,9 +322,7 @@ void Links::Channel::send(std::span<const Outgoing> messages) {
     ESC_ASSERT_MSG(bytes <= links_.options_.payload_bytes_max, "a payload above the link's limit");
     ESC_ASSERT_MSG(pieces.size() <= kMessagesPerSend + kPiecesPerSend, "too many pieces in a send");
     payload.bytes = static_cast<std::uint32_t>(bytes);
-    Route to = route();
-    if (to.group == kNodeLink) to.group = std::get<Service>(outgoing.message).group;
-    std::visit([&](const auto& message) { encode(to, message, payload, header); }, outgoing.message);
+    std::visit([&](const auto& message) { encode(route(), message, payload, header); }, outgoing.message);
     at += kHeaderBytes;
     links_.stats_.bytes_sent += kHeaderBytes + bytes;
   }
@@ -431,9 +429,7 @@ void Links::Channel::hand_over(const Header& header, ByteView payload) {
   if (const auto* message = std::get_if<raft::Message>(&header.message)) {
     links_.handler_.on_message(*message, payload);
   } else {
-    Service service = std::get<Service>(header.message);
-    if (links_.options_.group == kNodeLink) service.group = header.route.group;
-    links_.handler_.on_service(header.route.from, service, payload);
+    links_.handler_.on_service(header.route.from, std::get<Service>(header.message), payload);
   }
 }
 

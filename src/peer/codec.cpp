@@ -301,7 +301,8 @@ std::expected<Header, std::string_view> decode_service(HeaderView bytes, Header 
   FieldReader in(bytes);
   if (const std::string_view error = in.finish(); !error.empty()) return std::unexpected(error);
   header.message = Service{.kind = load_le<std::uint16_t>(bytes.data() + kKindAt),
-                           .tag = load_le<std::uint64_t>(bytes.data() + kTermAt)};
+                           .tag = load_le<std::uint64_t>(bytes.data() + kTermAt),
+                           .group = header.route.group};
   return header;
 }
 
@@ -321,7 +322,8 @@ void encode(const Route& route, const raft::Message& message, PayloadInfo payloa
 }
 
 void encode(const Route& route, const Service& service, PayloadInfo payload, HeaderSpan into) {
-  begin(route, MessageType::service, payload, service.tag, into);
+  const RaftGroupId group = route.group == kNodeLink ? service.group : route.group;
+  begin({route.from, route.to, group}, MessageType::service, payload, service.tag, into);
   store_le(into.data() + kKindAt, service.kind);
   seal(into);
 }

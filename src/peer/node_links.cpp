@@ -12,9 +12,10 @@ constexpr std::uint16_t kProbe = 0;  // tests whether a link is alive, and has n
 }  // namespace
 
 NodeLinks::NodeLinks(io::Env env, obs::LogSource log, LinkOptions options,
-                     std::vector<PeerAddress> configured, Deliver deliver)
+                     std::vector<PeerAddress> configured, Deliver deliver, obs::Gauge& links_up)
     : configured_(std::move(configured)),
       deliver_(std::move(deliver)),
+      links_up_(links_up),
       links_(env, log, complete(std::move(options)), *this) {
   links_.set_dialing(false);
   links_.set_peers(configured_, {});
@@ -56,15 +57,19 @@ std::uint32_t NodeLinks::do_work(Nanos now) {
 std::uint32_t NodeLinks::flush(NodeId node, ServiceQueue& queue) {
   FixedVector<Outgoing, kMessagesPerSend> messages;
   FixedVector<struct iovec, kMessagesPerSend> pieces;
-  while (!messages.full()) {
-    const std::optional<ServiceQueue::Message> message = queue.take();
-    if (!message) break;
-    pieces.push_back({const_cast<std::byte*>(message->payload.data()), message->payload.size()});
-    messages.push_back(
-        {.message = message->service, .payload = {&pieces.back(), message->payload.empty() ? 0U : 1U}});
-  }
+  queue.take_into(messages, pieces, kQueueBytes);
   links_.send(node, {messages.begin(), messages.size()});
   return static_cast<std::uint32_t>(messages.size());
+}
+
+void NodeLinks::on_link_up(NodeId node) {
+  queues_.try_emplace(node, kQueueBytes);
+  links_up_.add(1);
+}
+
+void NodeLinks::on_link_down(NodeId node, Errc) {
+  queues_.at(node).clear();
+  links_up_.add(-1);
 }
 
 void NodeLinks::on_message(const raft::Message& message, ByteView) {
@@ -72,9 +77,7 @@ void NodeLinks::on_message(const raft::Message& message, ByteView) {
 }
 
 void NodeLinks::on_service(NodeId node, Service service, ByteView payload) {
-  if (service.kind == kProbe) return;
-  const RaftGroupId group = std::exchange(service.group, RaftGroupId(0));
-  deliver_({.address = {group, node}, .service = service}, payload);
+  if (service.kind != kProbe) deliver_({.address = {service.group, node}, .service = service}, payload);
 }
 
 void NodeLinks::on_link_doubted(NodeId node) {

@@ -65,17 +65,10 @@ std::uint32_t Timekeeper::notify(WallMs wall_ms) {
   ByteWriter writer(payload);
   writer.number(wall_ms);
   writer.number(group_.context.clock.known_time(group_.context.now));
-  std::vector<NodeId> later;
   std::uint32_t work = 0;
   for (const NodeId peer : std::exchange(to_report_, {})) {
-    if (!peers_->up(peer)) continue;
-    if (peers_->queue_service(peer, {kMemberClock, 0}, payload)) {
-      ++work;
-    } else {
-      later.push_back(peer);
-    }
+    if (peers_->queue_service(peer, {kMemberClock, 0}, payload)) ++work;
   }
-  to_report_ = std::move(later);
   return work;
 }
 

@@ -176,28 +176,20 @@ void Shard::open_peer_listener() {
 }
 
 void Shard::open_node_links() {
-  peer::LinkOptions links;
-  links.cluster_id = options_.group.cluster_id;
-  links.cluster_name = options_.broker.cluster_id;
-  links.self = options_.broker.node;
-  links.groups = static_cast<std::uint16_t>(options_.broker.first_groups());
-  links.secret = options_.cluster_secret;
-  links.previous_secret = options_.previous_cluster_secret;
-  links.version_max = options_.group.level_max.value();
   node_links_ = std::make_unique<peer::NodeLinks>(
-      env_, log_, std::move(links), options_.peers, [this](const peer::RpcCaller& sender, ByteView payload) {
+      env_, log_, replica::shared_link_options(groups_.options_of(RaftGroupId(0))), options_.peers,
+      [this](const peer::RpcCaller& sender, ByteView payload) {
         broker_.on_service(sender.address.group, sender.address.node, sender.service, payload);
-      });
+      },
+      broker_.context().metrics().node_links);
   broker_.use_node_links(*node_links_);
 }
 
 std::uint32_t Shard::run_node_links(Nanos now) {
-  broker::CoreContext& context = broker_.context();
-  const broker::ClusterView& cluster = context.cluster();
+  const broker::ClusterView& cluster = broker_.context().cluster();
   if (std::exchange(linked_nodes_version_, cluster.nodes_version()) != cluster.nodes_version())
     node_links_->set_nodes(cluster.catalog().nodes());
   node_links_->set_level(cluster.level());
-  context.metrics().node_links.set(static_cast<std::int64_t>(node_links_->links_up()));
   return node_links_->do_work(now);
 }
 

@@ -33,6 +33,17 @@ TEST(NodeReports, a_new_report_replaces_the_previous_one) {
   EXPECT_EQ(reports.leaders(2)[1], KnownLeader{});
 }
 
+TEST(NodeReports, new_measurements_do_not_change_the_leaders) {
+  NodeReports reports;
+  catalog::NodeReport report = leads_in(8);
+  EXPECT_TRUE(reports.take(NodeId(2), report, 0));
+  report.wall_ms = 1000;
+  EXPECT_FALSE(reports.take(NodeId(2), report, kSecond));
+  EXPECT_EQ(reports.of(NodeId(2))->wall_ms, 1000);
+  EXPECT_TRUE(reports.take(NodeId(2), leads_in(8, {NodeId(2)}), kSecond));
+  EXPECT_TRUE(reports.take(NodeId(3), {}, kSecond)) << "the number of reports has changed";
+}
+
 TEST(NodeReports, an_unknown_raft_group_is_ignored) {
   NodeReports reports;
   reports.take(NodeId(2), leads_in(8), 0);

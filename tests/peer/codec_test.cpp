@@ -118,7 +118,8 @@ TEST(Codec, fields_keep_their_values) {
   EXPECT_EQ(answer.hint_term, Term(0x5152));
   const auto service = decode(view(encoded(sample("service"))), kLimit);
   ASSERT_TRUE(service);
-  EXPECT_EQ(std::get<Service>(service->message), (Service{.kind = 0x0102, .tag = 0x1112131415161718}));
+  EXPECT_EQ(std::get<Service>(service->message),
+            (Service{.kind = 0x0102, .tag = 0x1112131415161718, .group = kRoute.group}));
 }
 
 TEST(Codec, replies_carry_a_window) {

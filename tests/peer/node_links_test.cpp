@@ -15,10 +15,12 @@ struct LinkingNode final : HelloHandler {
   LinkingNode(World& world, std::uint32_t number)
       : env{*world.loop, world.files, *world.loop, world.loop->transport(), *world.loop, world.prng},
         acceptor(env, {}, *this),
-        links(env, world.logger->source("node"), options_for(number), {},
-              [this](const RpcCaller& sender, ByteView payload) {
-                arrivals.push_back({sender, std::string(as_text(payload))});
-              }),
+        links(
+            env, world.logger->source("node"), options_for(number), {},
+            [this](const RpcCaller& sender, ByteView payload) {
+              arrivals.push_back({sender, std::string(as_text(payload))});
+            },
+            links_up),
         record{.node = NodeId(number),
                .peer_host = world.host,
                .peer_port = world.loop->transport().listen(world.host, 0, acceptor).value()} {}
@@ -36,6 +38,7 @@ struct LinkingNode final : HelloHandler {
 
   io::Env env;
   Acceptor acceptor;
+  obs::Gauge links_up;
   NodeLinks links;
   NodeRecord record;
   std::vector<Arrival> arrivals;
@@ -81,6 +84,7 @@ TEST_F(NodeLinksTest, no_node_dials_below_feature_level_4) {
 TEST_F(NodeLinksTest, the_higher_id_dials_a_node_that_does_not_know_the_level) {
   ASSERT_TRUE(connect(high));
   EXPECT_EQ(high.hellos, 0U);
+  EXPECT_EQ(high.links_up.value(), 1);
   EXPECT_EQ(world.log().find("peer_moved"), std::string::npos);
   EXPECT_NE(world.log().find("group=-1"), std::string::npos);
 }
@@ -96,7 +100,7 @@ TEST_F(NodeLinksTest, messages_for_any_raft_group_arrive_in_order) {
     const Arrival& arrival = high.arrivals[i];
     EXPECT_EQ(arrival.sender.address.group, RaftGroupId(i));
     EXPECT_EQ(arrival.sender.address.node, NodeId(1));
-    EXPECT_EQ(arrival.sender.service, (Service{.kind = 65, .tag = i}));
+    EXPECT_EQ(arrival.sender.service, (Service{.kind = 65, .tag = i, .group = RaftGroupId(i)}));
     EXPECT_EQ(arrival.payload, payload_of(i));
   }
 }
@@ -118,7 +122,7 @@ TEST_F(NodeLinksTest, a_removed_node_is_disconnected_and_told_why) {
   ASSERT_TRUE(connect(low));
   high.links.set_nodes({{high.record}, {NodeId(1)}});
   EXPECT_TRUE(run_until([&] { return world.log().find("was removed") != std::string::npos; }));
-  EXPECT_EQ(low.links.links_up() + high.links.links_up(), 0U);
+  EXPECT_EQ(low.links_up.value() + high.links_up.value(), 0);
 }
 
 }  // namespace

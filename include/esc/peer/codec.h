@@ -47,7 +47,7 @@ enum class MessageType : std::uint8_t {
 struct Service {
   std::uint16_t kind = 0;
   std::uint64_t tag = 0;
-  RaftGroupId group{};  // the addressed Raft group; used only on a node link
+  RaftGroupId group{};  // the addressed Raft group; a sender needs to set it only for a node link
   bool operator==(const Service&) const = default;
 };
 

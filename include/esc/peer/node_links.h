@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "esc/base/feature_level.h"
+#include "esc/obs/metrics.h"
 #include "esc/peer/links.h"
 #include "esc/peer/rpc.h"
 #include "esc/peer/service_queue.h"
@@ -29,7 +30,7 @@ class NodeLinks final : private LinkHandler {
   // The constructor sets `group`, `version_min` and `settled` in the options. `configured` has the peers of
   // the configuration file.
   NodeLinks(io::Env env, obs::LogSource log, LinkOptions options, std::vector<PeerAddress> configured,
-            Deliver deliver);
+            Deliver deliver, obs::Gauge& links_up);
 
   // Replaces the configured peers with the cluster's node list, unless that is empty.
   void set_nodes(const NodeList& nodes);
@@ -38,7 +39,6 @@ class NodeLinks final : private LinkHandler {
   void accept(const Hello& hello, io::AcceptedSocket socket) { links_.accept(hello, socket); }
 
   [[nodiscard]] bool up(NodeId node) const { return links_.up(node); }
-  [[nodiscard]] std::uint64_t links_up() const { return links_.stats().links_up - links_.stats().links_down; }
   // Queues a copy of the message. Returns false if the link is down or has no room for it.
   [[nodiscard]] bool send(RpcAddress to, Service service, ByteView payload);
 
@@ -49,8 +49,8 @@ class NodeLinks final : private LinkHandler {
   [[nodiscard]] bool stopped() const { return links_.stopped(); }
 
  private:
-  void on_link_up(NodeId node) override { queues_.try_emplace(node, kQueueBytes); }
-  void on_link_down(NodeId node, Errc) override { queues_.at(node).clear(); }
+  void on_link_up(NodeId node) override;
+  void on_link_down(NodeId node, Errc) override;
   void on_message(const raft::Message& message, ByteView payload) override;
   void on_service(NodeId node, Service service, ByteView payload) override;
   void on_sent(NodeId node) override { queues_.at(node).sent(); }
@@ -64,6 +64,7 @@ class NodeLinks final : private LinkHandler {
 
   const std::vector<PeerAddress> configured_;
   const Deliver deliver_;
+  obs::Gauge& links_up_;
   std::map<NodeId, ServiceQueue> queues_;  // one for each node that has had a link
   FeatureLevel level_;
   Links links_;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "esc/base/bytes.h"
-#include "esc/peer/codec.h"
+#include "esc/peer/links.h"
 
 namespace esc::peer {
 
@@ -29,6 +29,20 @@ class ServiceQueue {
   [[nodiscard]] bool empty() const { return waiting_bytes() == 0; }
   // Returns the oldest waiting message. Newer messages may be available only after sent().
   [[nodiscard]] std::optional<Message> take();
+  // Takes messages for one Links::send(), until a list is full or the payloads reach `bytes_max`. `messages`
+  // is a FixedVector of Outgoing, whose payloads point into the FixedVector `pieces`.
+  void take_into(auto& messages, auto& pieces, std::size_t bytes_max) {
+    for (std::size_t bytes = 0; bytes < bytes_max && !messages.full() && !pieces.full();) {
+      const std::optional<Message> message = take();
+      if (!message) return;
+      const ByteView payload = message->payload;
+      messages.push_back({.message = message->service});
+      if (payload.empty()) continue;
+      pieces.push_back({const_cast<std::byte*>(payload.data()), payload.size()});
+      messages.back().payload = {&pieces.back(), 1};
+      bytes += payload.size();
+    }
+  }
   // Releases the payloads of the taken messages.
   void sent();
   void clear();

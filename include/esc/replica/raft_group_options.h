@@ -88,4 +88,7 @@ struct RaftGroupOptions {
   std::uint64_t fail_frame_after = 0;
 };
 
+// Returns the options that all links of the node share, including its node links.
+[[nodiscard]] peer::LinkOptions shared_link_options(const RaftGroupOptions& options);
+
 }  // namespace esc::replica

@@ -379,14 +379,14 @@ void finish_wait(Broker& broker, Request& request) {
     }
   }
   std::uint64_t ready = 0;
-  bool any_rejected = false;
+  bool any_declined = false;
   for (const FetchCall& call : state.parts) {
     ready += call.bytes_ready;
-    any_rejected = any_rejected || call.any_rejected;
+    any_declined = any_declined || call.any_declined;
     // A wait for records is not latency.
     if (call.has_waited) request.timeline.started = broker.context().env().clock.now();
   }
-  if (state.over || any_rejected || ready >= state.bytes_wanted) return begin_read(broker, request);
+  if (state.over || any_declined || ready >= state.bytes_wanted) return begin_read(broker, request);
   wait_for_parts(broker.context(), request);
 }
 

@@ -25,22 +25,27 @@ void CoreReporter::do_work(Nanos now) {
   const bool due = now - measured_at_ >= ReportExchange::kInterval;
   if (due) measure_load(now);
   if (context_.cluster().level() < peer::kLevelOfNodeLinks || context_.cluster().nodes().size() < 2) return;
-  auto call = std::make_unique<CoreReportCall>();
-  CoreReport& report = call->report;
-  report.load_percent = load_percent_;
+  std::vector<catalog::LedGroup> led;
   for (const replica::RaftGroup* const group : context_.local_groups()) {
-    StoredBytes& stored = stored_[group->id()];
-    stored.step(*group);
-    report.replicas.push_back({.group = group->id(),
-                               .core = context_.router().self(),
-                               .incarnation = group->incarnation().value(),
-                               .bytes = stored.bytes()});
-    if (group->leading()) report.led.push_back(describe_led(*group));
+    stored_[group->id()].step(*group);
+    if (group->leading()) led.push_back(describe_led(*group));
   }
-  call->changed = report.led != led_ || report.replicas.size() != replicas_;
-  if (!call->changed && !due) return;
-  led_ = report.led;
-  replicas_ = report.replicas.size();
+  const bool changed = led != led_ || context_.local_groups().size() != replicas_;
+  led_ = std::move(led);
+  replicas_ = context_.local_groups().size();
+  if (changed || due) pass_on(changed);
+}
+
+void CoreReporter::pass_on(bool changed) {
+  auto call = std::make_unique<CoreReportCall>();
+  call->changed = changed;
+  call->report = {.load_percent = load_percent_, .replicas = {}, .led = led_};
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    call->report.replicas.push_back({.group = group->id(),
+                                     .core = context_.router().self(),
+                                     .incarnation = group->incarnation().value(),
+                                     .bytes = stored_[group->id()].bytes()});
+  }
   context_.router().call<&ReportExchange::on_core_report, &ignore_reply>(kControllerCore, std::move(call));
 }
 

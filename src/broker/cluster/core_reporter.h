@@ -39,6 +39,7 @@ class CoreReporter {
 
  private:
   void measure_load(Nanos now);
+  void pass_on(bool changed);
   [[nodiscard]] catalog::LedGroup describe_led(const replica::RaftGroup& group) const;
 
   CoreContext& context_;

@@ -1,6 +1,15 @@
 #include "node_reports.h"
 
+#include <utility>
+
 namespace esc::broker {
+
+bool NodeReports::take(NodeId from, catalog::NodeReport report, Nanos now) {
+  const catalog::NodeReport* const previous = of(from);
+  const bool changes = previous == nullptr || previous->led != report.led;
+  received_[from] = {std::move(report), now};
+  return changes;
+}
 
 bool NodeReports::expire(Nanos now, const std::function<bool(NodeId)>& linked) {
   const auto expired = [&](const auto& entry) {

@@ -5,7 +5,6 @@
 
 #include <functional>
 #include <map>
-#include <utility>
 #include <vector>
 
 #include "esc/broker/options.h"
@@ -21,9 +20,8 @@ class NodeReports {
 
   explicit NodeReports(BugInjection<InjectedBug> injected_bug = {}) : injected_bug_(injected_bug) {}
 
-  void take(NodeId from, catalog::NodeReport report, Nanos now) {
-    received_[from] = {std::move(report), now};
-  }
+  // Stores the report. Returns false if it changes neither size() nor leaders().
+  bool take(NodeId from, catalog::NodeReport report, Nanos now);
   // Drops the reports that are too old or whose sender is not `linked`. Returns true if it drops any.
   bool expire(Nanos now, const std::function<bool(NodeId)>& linked);
 

@@ -17,17 +17,17 @@ void ReportExchange::on_core_report(CoreReportCall& call) {
 
 void ReportExchange::on_report(NodeId from, ByteView payload) {
   std::optional<catalog::NodeReport> report = catalog::decode_node_report(payload);
-  if (!report) return;
-  reports_.take(from, *std::move(report), context_.env().clock.now());
-  publish_leaders();
+  if (report && reports_.take(from, *std::move(report), context_.env().clock.now())) publish_leaders();
 }
 
 void ReportExchange::do_work(Nanos now) {
   constexpr Nanos kLookInterval = 10 * kMillisecond;
   if (now < next_look_) return;
   next_look_ = now + kLookInterval;
-  if (reports_.expire(now, [this](NodeId node) { return !services_.links_to(node).empty(); }))
-    publish_leaders();
+  const bool expired =
+      reports_.expire(now, [this](NodeId node) { return !services_.links_to(node).empty(); });
+  // A report may name a Raft group before this node's table has it.
+  if (expired || published_groups_ != context_.router().group_table().size()) publish_leaders();
   if (!cores_.empty()) send_reports(now);
 }
 
@@ -35,7 +35,8 @@ void ReportExchange::do_work(Nanos now) {
 void ReportExchange::publish_leaders() {
   context_.metrics().node_reports.set(static_cast<std::int64_t>(reports_.size()));
   const RaftGroupTable& table = context_.router().group_table();
-  std::vector<KnownLeader> leaders = reports_.leaders(table.size());
+  published_groups_ = table.size();
+  std::vector<KnownLeader> leaders = reports_.leaders(published_groups_);
   std::vector<std::pair<RaftGroupId, KnownLeader>> changed;
   for (RaftGroupId id(0); id.value() < leaders.size(); ++id) {
     KnownLeader& leader = leaders[id.value()];

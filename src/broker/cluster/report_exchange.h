@@ -51,6 +51,7 @@ class ReportExchange {
   NodeReports reports_;
   // The nodes that have been sent the current report, with their links at that time.
   std::map<NodeId, LinkSet> informed_;
+  std::uint32_t published_groups_ = 0;  // the size of the RaftGroupTable at the last publish_leaders()
   Nanos next_look_ = 0;
   Nanos next_report_ = 0;
 };

@@ -42,6 +42,11 @@ LinkSet ServiceRouter::links_to(NodeId node) const {
   return {.group_link = linked(node), .node_link = node_links_ != nullptr && node_links_->up(node)};
 }
 
+void ServiceRouter::set_local_leader(RaftGroupId group, NodeId leader, Term term) {
+  context_.router().group_table().set_leader(group, leader, term, context_.env().clock.now());
+  rpc_.on_leader_changed(group);
+}
+
 void ServiceRouter::set_reported_leader(RaftGroupId group, const KnownLeader& reported) {
   const NodeId before = leader(group);
   context_.router().group_table().set_reported(group, reported, context_.env().clock.now());

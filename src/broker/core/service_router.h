@@ -43,7 +43,8 @@ class ServiceRouter final : private peer::RpcTransport {
   // Returns the links that can carry messages for Raft group 0 to the node. Only the controller's core has
   // any.
   [[nodiscard]] LinkSet links_to(NodeId node) const;
-  // Updates this core's RaftGroupTable, and resends the pending calls if the leader changes.
+  // These two update this core's RaftGroupTable, and resend the pending calls if the leader changes.
+  void set_local_leader(RaftGroupId group, NodeId leader, Term term);
   void set_reported_leader(RaftGroupId group, const KnownLeader& reported);
   // Delivers a message that is addressed to this node. It may have arrived on any core.
   void receive(const peer::RpcCaller& sender, ByteView payload);

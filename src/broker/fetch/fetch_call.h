@@ -89,7 +89,7 @@ struct FetchCall : Part<FetchItem, Fetches>, ListNode<FetchCall> {
   ClientRack rack;
   // State of the wait for records.
   std::uint64_t bytes_ready = 0;
-  bool any_rejected = false;
+  bool any_declined = false;
   bool has_waited = false;
   std::uint32_t changed = kNoSlot;  // the head of the list of the session's changed partitions
   // True while the call waits on its partitions. Only the owner uses this field.

@@ -14,7 +14,7 @@ void count_ready(CoreContext& context, FetchCall& call, FetchItem& item) {
   const std::uint64_t bytes = inspect_item(context, call, item, std::max(item.bytes_max, 1U));
   item.idle = bytes == 0;
   call.bytes_ready += bytes;
-  call.any_rejected = call.any_rejected || item.declined();
+  call.any_declined = call.any_declined || item.declined();
 }
 
 // Counting continues until the reply, so that the buffer has room for all batches of a commit.
@@ -132,10 +132,10 @@ std::uint32_t Fetches::do_work() {
 void Fetches::wait_for_records(FetchCall& call) {
   call.owner = this;
   call.bytes_ready = 0;
-  call.any_rejected = false;
+  call.any_declined = false;
   for (FetchItem* item = call.first; item != nullptr; item = item->next) count_ready(context_, call, *item);
   if (call.watch != nullptr) begin_watching(context_, call);
-  if (call.any_rejected || call.hurried || call.bytes_ready >= call.bytes_wanted)
+  if (call.any_declined || call.hurried || call.bytes_ready >= call.bytes_wanted)
     return reply_to_wait(context_.router(), call);
   call.parked = call.has_waited = true;
   if (call.watch == nullptr) register_waiters(call);

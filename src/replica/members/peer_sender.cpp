@@ -66,15 +66,15 @@ std::uint32_t PeerSender::flush(peer::Links& links, const FrameRing& ring, wal::
   pinned_frame_ = UINT64_MAX;
   sent_at_ = now;
   // Send the member status first, because the peer ignores Raft messages until it has that.
-  add_services(statuses_);
+  statuses_.take_into(outgoing_, pieces_, kServiceBytesMax);
   for (; !control_.empty() && !outgoing_.full(); control_.pop()) add(control_.front(), pieces_.size());
   while (!appends_.empty() && long_.entries.empty() && !outgoing_.full() && !pieces_.full() &&
          bytes_ < kSendBytesMax) {
     if (!add_append(ring, wal)) break;
   }
   if (!long_.entries.empty() && outgoing_.room() >= 2 && pieces_.room() >= 2) add_part();
-  add_services(own_services_);
-  add_services(broker_services_);
+  own_services_.take_into(outgoing_, pieces_, kServiceBytesMax);
+  broker_services_.take_into(outgoing_, pieces_, kServiceBytesMax);
   if (outgoing_.empty()) return 0;
   in_flight_ = true;
   links.send(peer_, std::span<const peer::Outgoing>(outgoing_.begin(), outgoing_.size()));
@@ -84,25 +84,6 @@ std::uint32_t PeerSender::flush(peer::Links& links, const FrameRing& ring, wal::
 void PeerSender::add(const raft::Message& message, std::size_t first_piece) {
   peer::Outgoing outgoing;
   outgoing.message = message;
-  outgoing.payload =
-      std::span<const struct iovec>(pieces_.begin() + first_piece, pieces_.size() - first_piece);
-  outgoing_.push_back(outgoing);
-}
-
-void PeerSender::add_services(peer::ServiceQueue& queue) {
-  for (std::size_t bytes = 0; bytes < kServiceBytesMax && !outgoing_.full() && !pieces_.full();) {
-    const std::optional<peer::ServiceQueue::Message> message = queue.take();
-    if (!message) return;
-    add_service(message->service, message->payload);
-    bytes += message->payload.size();
-  }
-}
-
-void PeerSender::add_service(peer::Service service, ByteView payload) {
-  const std::size_t first_piece = pieces_.size();
-  if (!payload.empty()) pieces_.push_back({const_cast<std::byte*>(payload.data()), payload.size()});
-  peer::Outgoing outgoing;
-  outgoing.message = service;
   outgoing.payload =
       std::span<const struct iovec>(pieces_.begin() + first_piece, pieces_.size() - first_piece);
   outgoing_.push_back(outgoing);

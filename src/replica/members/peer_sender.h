@@ -102,8 +102,6 @@ class PeerSender {
   [[nodiscard]] std::array<peer::ServiceQueue*, 3> service_queues() {
     return {&statuses_, &own_services_, &broker_services_};
   }
-  void add_services(peer::ServiceQueue& queue);
-  void add_service(peer::Service service, ByteView payload);
   [[nodiscard]] bool add_append(const FrameRing& ring, wal::Log& wal);
   [[nodiscard]] raft::Message take_entries(std::uint32_t count, std::uint64_t bytes);
   void add_part();

@@ -55,23 +55,28 @@ bool complete(raft::AppendEntries& append, ByteView payload) {
 
 }  // namespace
 
+peer::LinkOptions shared_link_options(const RaftGroupOptions& options) {
+  peer::LinkOptions links;
+  links.cluster_id = options.cluster_id;
+  links.cluster_name = options.cluster_name;
+  links.self = options.node;
+  links.groups = options.groups;
+  links.secret = options.cluster_secret;
+  links.previous_secret = options.previous_cluster_secret;
+  links.version_max = options.level_max.value();
+  return links;
+}
+
 Peers::Peers(RaftGroupParts& parts)
     : parts_(parts),
       configured_(parts.context.options.peers),
       leader_heard_at_(parts.context.env.clock.now()) {
   const RaftGroupContext& context = parts.context;
-  peer::LinkOptions options;
-  options.cluster_name = context.options.cluster_name;
-  options.cluster_id = context.options.cluster_id;
-  options.secret = context.options.cluster_secret;
-  options.previous_secret = context.options.previous_cluster_secret;
-  options.self = context.options.node;
+  peer::LinkOptions options = shared_link_options(context.options);
   options.group = context.options.id;
   options.incarnation = parts.membership->incarnation().value();
-  options.groups = context.options.groups;
   options.settled = [&parts] { return parts.membership->is_member(); };
   options.version_min = context.level.value();
-  options.version_max = context.options.level_max.value();
   options.payload_bytes_max = own_message_bytes_max();
   options.datagram_path = context.options.datagram_path;
   links_ = std::make_unique<peer::Links>(context.env, context.logger, options,
