@@ -320,6 +320,33 @@ def a_search_says_what_it_has_searched_and_when_it_has_ended(context: Context) -
         picture(context, opened, "refused")
 
 
+# Dispatches a scroll event after each message of a stream, before the browser can render the message.
+SCROLL_AFTER_EACH_MESSAGE = """
+window.WebSocket = class extends WebSocket {
+  set onmessage(handle) {
+    super.onmessage = (message) => {
+      handle(message)
+      window.dispatchEvent(new Event('scroll'))
+    }
+  }
+}
+"""
+
+
+@test(timeout=240)
+def a_search_continues_only_when_the_end_of_its_list_is_in_view(context: Context) -> None:
+    cluster, address = start(context, nodes=1)
+    cluster.create_topic("orders", 1)
+    cluster.produce("orders", 0, [b"hay %d" % number for number in range(300)])
+    with browser() as running, page(running, address) as opened:
+        opened.add_init_script(SCROLL_AFTER_EACH_MESSAGE)
+        opened.goto(f"{address}/#/topics/orders?from=start&text=hay")
+        opened.reload()
+        opened.get_by_text("Searched all records. Showing the first 200 matches.").wait_for()
+        opened.locator(".record").last.scroll_into_view_if_needed()
+        opened.get_by_text("Searched all records: 300 records found.").wait_for()
+
+
 @test(timeout=240)
 def the_console_works_below_a_path_of_a_proxy_that_lets_no_websocket_through(context: Context) -> None:
     cluster, address = start(context)

@@ -206,6 +206,11 @@ export abstract class RecordList {
     return stop
   }
 
+  // Returns false if the list has changed since it reported `state`.
+  hasState(state: ListState): boolean {
+    return state === this.state
+  }
+
   // Loads records below the list.
   abstract more(): void
 

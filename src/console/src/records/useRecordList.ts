@@ -1,4 +1,4 @@
-import { useCallback, useEffect, useRef, useState } from 'react'
+import { useCallback, useEffect, useEffectEvent, useRef, useState } from 'react'
 
 import { recordId } from './cursor'
 import { INITIAL_STATE, type ListState, type RecordList, type Selection } from './list'
@@ -32,18 +32,20 @@ export function useReading(list: RecordList | undefined, state: ListState, pause
   const held = paused || hasExpanded || scrolled || active
   useEffect(() => list?.hold(held), [list, held])
 
-  const checkScroll = useCallback(() => {
+  const checkScroll = useEffectEvent(() => {
     if (!table || document.hidden) return
     const { top, bottom } = table.getBoundingClientRect()
     setScrolled(top < 0)
-    if (!paused && bottom < window.innerHeight + PREFETCH_PX) list?.more()
-  }, [list, table, paused])
-  useEffect(checkScroll, [checkScroll, state])
+    // The table's size says nothing about records that the list has loaded since the last render.
+    if (!paused && list?.hasState(state) && bottom < window.innerHeight + PREFETCH_PX) list.more()
+  })
+  useEffect(() => checkScroll(), [list, table, paused, state])
   useEffect(() => {
     const events = ['scroll', 'resize', 'visibilitychange']
-    events.forEach((event) => window.addEventListener(event, checkScroll, { passive: true }))
-    return () => events.forEach((event) => window.removeEventListener(event, checkScroll))
-  }, [checkScroll])
+    const listener = () => checkScroll()
+    events.forEach((event) => window.addEventListener(event, listener, { passive: true }))
+    return () => events.forEach((event) => window.removeEventListener(event, listener))
+  }, [])
 
   const toggle = useCallback((id: string) => setExpanded((ids) => (ids.includes(id) ? ids.filter((each) => each !== id) : [...ids, id])), [])
   const noteActivity = () => {
