@@ -1,4 +1,4 @@
-import { useEffect, useEffectEvent, useRef, useState, type KeyboardEvent, type MouseEvent } from 'react'
+import { useEffectEvent, useLayoutEffect, useRef, useState, type KeyboardEvent, type MouseEvent } from 'react'
 import type uPlot from 'uplot'
 
 import { MISSING, time } from '../lib/format'
@@ -55,7 +55,8 @@ function Plot(props: ChartProps & { hidden: string[] }) {
   const plot = useRef<uPlot>(null)
   const [cursor, setCursor] = useState<number>()
   const currentHistory = useEffectEvent(() => history)
-  useEffect(() => {
+  // The plot must exist and have its data before the first key press or pointer event can arrive.
+  useLayoutEffect(() => {
     const created = createPlot(element.current as HTMLElement, { unit, seriesCount: series.length, history: () => currentHistory(), onCursor: setCursor })
     plot.current = created
     return () => created.destroy()
@@ -64,7 +65,7 @@ function Plot(props: ChartProps & { hidden: string[] }) {
     const times = Array.from({ length: history.points }, (_, index) => timeAt(history, index))
     plot.current?.setData([times, ...series.map(({ label, values }) => (values && !hidden.includes(label) ? values : times.map(() => null)))])
   })
-  useEffect(() => draw(), [unit, history, series.length, hidden])
+  useLayoutEffect(() => draw(), [unit, history, series.length, hidden])
 
   const last = history.points - 1
   const index = Math.min(cursor ?? last, last)
