@@ -8,8 +8,7 @@
 #include <utility>
 
 #include "esc/async_client/feed.h"
-#include "esc/async_client/sizes.h"
-#include "esc/wire/api/list_offsets.h"
+#include "esc/async_client/points.h"
 
 namespace esc::async_client {
 
@@ -56,11 +55,8 @@ Offsets window_before(const Offsets& to, const Offsets& firsts, std::int64_t siz
 
 Task<Outcome<Offsets>> begin_of_last(Kafka& kafka, const std::string& topic, const Offsets& ends,
                                      std::int64_t count, Isolation isolation) {
-  const auto firsts = co_await offsets_at(kafka, topic, wire::kEarliestTimestamp);
+  const auto firsts = co_await offsets_of(kafka, topic, kPartitionStart, ends);
   if (!firsts) co_return std::unexpected(firsts.error());
-  const auto has_first = [&](const auto& end) { return firsts->contains(end.first); };
-  if (!std::ranges::all_of(ends, has_first))
-    co_return reject(503, 50302, "some partitions are temporarily unavailable: try again");
   Offsets begins = ends;
   Offsets to = ends;
   std::map<PartitionRef, std::int64_t> left;  // the number of records still to find

@@ -28,4 +28,6 @@ struct Point {
   [[nodiscard]] std::int64_t within(std::int64_t found, std::int64_t end) const;
 };
 
+inline constexpr Point kPartitionStart{Point::Kind::start};
+
 }  // namespace esc

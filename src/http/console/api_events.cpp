@@ -5,10 +5,8 @@
 #include "../parameters.h"
 #include "../services.h"
 #include "esc/async_client/points.h"
-#include "esc/async_client/sizes.h"
 #include "esc/search/records.h"
 #include "esc/search/walk.h"
-#include "esc/wire/api/list_offsets.h"
 
 namespace esc::http {
 
@@ -81,13 +79,9 @@ Task<HandlerResult> api_topic_events(Call& call) {
   if (!requested) co_return std::unexpected(requested.error());
   const auto ends = co_await ends_of(call.kafka, topic, requested->filter);
   if (!ends) co_return std::unexpected(ends.error());
-  const auto known = co_await async_client::offsets_at(call.kafka, topic, wire::kEarliestTimestamp);
-  if (!known) co_return std::unexpected(known.error());
-  async_client::Offsets firsts = *ends;  // a partition that has just lost its leader appears empty
-  for (auto& [spot, first] : firsts) {
-    if (const auto found = known->find(spot); found != known->end()) first = found->second;
-  }
-  const auto edge = co_await edge_of(call.kafka, topic, *requested, firsts, *ends);
+  const auto firsts = co_await async_client::offsets_of(call.kafka, topic, kPartitionStart, *ends);
+  if (!firsts) co_return std::unexpected(firsts.error());
+  const auto edge = co_await edge_of(call.kafka, topic, *requested, *firsts, *ends);
   if (!edge) co_return std::unexpected(edge.error());
   const bool newest_first = requested->newest_first();
   const std::shared_ptr<void> page = call.services.shared_services.page;
@@ -96,7 +90,7 @@ Task<HandlerResult> api_topic_events(Call& call) {
                               .wanted = requested->limit,
                               .look = requested->look,
                               .held_max = bytes_max};
-  search::Walk walk(call.kafka, topic, newest_first ? firsts : *edge, newest_first ? *edge : *ends,
+  search::Walk walk(call.kafka, topic, newest_first ? *firsts : *edge, newest_first ? *edge : *ends,
                     requested->filter, std::move(options));
   const auto until = search::Walk::Clock::now() + kPageWithin;
   std::vector<Json> events;
@@ -112,7 +106,7 @@ Task<HandlerResult> api_topic_events(Call& call) {
   const async_client::Offsets reached = walk.position();
   const async_client::Offsets& before = newest_first ? reached : *edge;
   const async_client::Offsets& after = newest_first ? *edge : reached;
-  const std::int64_t older = between(firsts, before);
+  const std::int64_t older = between(*firsts, before);
   Json json = {{"searched", walk.progress().searched}};
   json["before"] = older > 0 ? Json(search::id_of(before)) : Json(nullptr);
   json["after"] = search::id_of(after);

@@ -69,8 +69,7 @@ Task<HandlerResult> api_empty_topic(Call& call) {
   if (const auto read = fields.check(call.query); !read) co_return std::unexpected(read.error());
   const auto ends = co_await ends_of(call.kafka, topic, only);
   if (!ends) co_return std::unexpected(ends.error());
-  constexpr Point kStart{Point::Kind::start};
-  const auto firsts = co_await async_client::offsets_of(call.kafka, topic, kStart, *ends);
+  const auto firsts = co_await async_client::offsets_of(call.kafka, topic, kPartitionStart, *ends);
   if (!firsts) co_return std::unexpected(firsts.error());
   const auto targets = co_await async_client::offsets_of(call.kafka, topic, before, *ends);
   if (!targets) co_return std::unexpected(targets.error());

@@ -3,7 +3,7 @@
 import json
 import re
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 from urllib.parse import urlencode
 
@@ -418,3 +418,29 @@ def topic_settings_are_described_and_quotas_are_replaced(context: Context) -> No
         check_equal(web.get("/api/quotas")["quotas"], [quota] if values else [], "the quotas")
     for invalid in (None, [1], {"producer_rate": 1}, {"producer_byte_rate": "5MB"}, {"producer_byte_rate": -1}, {"connection_creation_rate": 1}):
         check_equal(web.ask("PUT", "/api/quotas", {"entity": {"user": "ann"}, "values": invalid}).status, 400, str(invalid))
+
+
+@test(timeout=240)
+def a_page_of_records_is_complete_while_leaders_change(context: Context) -> None:
+    cluster = Cluster(context, tuning=ADMIN + STEADY).start()
+    cluster.create_topic("orders", 1)
+    cluster.produce("orders", 0, [b"%d" % number for number in range(3)])
+
+    def change_leaders() -> None:
+        for turn in range(40):
+            partition = {"index": 0, "replicas": [1 + (turn + place) % 3 for place in range(3)]}
+            request = {"timeout_ms": 10_000, "topics": [{"name": "orders", "partitions": [partition]}]}
+            cluster.ask(lambda client, request=request: client.call("AlterPartitionReassignments", 0, request))
+            time.sleep(0.05)
+
+    def read_pages(changing: Future[None]) -> None:
+        web = Web(web_port(cluster[1]))
+        while not changing.done():
+            answer = web.ask("GET", "/api/topics/orders/events?limit=1")
+            if answer.status != 503:
+                check_equal((len(answer.json["events"]), answer.json["older"]), (1, 2), "the records on the page and before it")
+
+    with ThreadPoolExecutor(4) as pool:
+        changing = pool.submit(change_leaders)
+        for task in [changing, *(pool.submit(read_pages, changing) for _ in range(3))]:
+            task.result()
