@@ -433,14 +433,17 @@ def a_page_of_records_is_complete_while_leaders_change(context: Context) -> None
             cluster.ask(lambda client, request=request: client.call("AlterPartitionReassignments", 0, request))
             time.sleep(0.05)
 
-    def read_pages(changing: Future[None]) -> None:
-        web = Web(web_port(cluster[1]))
+    def read_pages(changing: Future[None]) -> int:
+        web, pages = Web(web_port(cluster[1])), 0
         while not changing.done():
             answer = web.ask("GET", "/api/topics/orders/events?limit=1")
             if answer.status != 503:
                 check_equal((len(answer.json["events"]), answer.json["older"]), (1, 2), "the records on the page and before it")
+                pages += 1
+        return pages
 
     with ThreadPoolExecutor(4) as pool:
         changing = pool.submit(change_leaders)
-        for task in [changing, *(pool.submit(read_pages, changing) for _ in range(3))]:
-            task.result()
+        readers = [pool.submit(read_pages, changing) for _ in range(3)]
+        changing.result()
+        check(sum(reader.result() for reader in readers) > 0, "no page was returned")
