@@ -59,7 +59,7 @@ struct Parsed {
   std::string output = "table";
   std::string config_file;
   std::string profile;
-  std::string force_cluster;
+  ForcedStartArguments forced;
   std::vector<std::string> settings;
   std::string values[std::size(kShorthands)];
   TuneArguments tune;
@@ -101,6 +101,20 @@ void declare_tune(CLI::App& app, Parsed& parsed) {
       ->excludes("--boot");
 }
 
+CLI::Option* declare_forced_start(CLI::App& app, ForcedStartArguments& forced) {
+  auto* force = app.add_option("--force-sole-voter", forced.cluster_id,
+                               "Make this stopped node the only voter and exit; can lose data, see escd(8)");
+  auto* only = app.add_option("--only-raft-group", forced.groups,
+                              "Limit --force-sole-voter to this Raft group; may be repeated");
+  only->type_name("ID")
+      ->allow_extra_args(false)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->needs(force);
+  app.add_flag("--start-empty", forced.starts_empty, "Restart a Raft group that has lost all its replicas")
+      ->needs(only);
+  return force->type_name("CLUSTER-ID");
+}
+
 void declare(CLI::App& app, Parsed& parsed) {
   app.set_version_flag("--version", version_line("escd"), "Print the version and exit");
   app.set_help_flag("-h,--help", "Print this help and exit");
@@ -127,13 +141,7 @@ void declare(CLI::App& app, Parsed& parsed) {
   plan->excludes(check)->excludes(print);
   check->excludes(print);
   ready->excludes(plan)->excludes(check)->excludes(print);
-  app.add_option("--force-sole-voter", parsed.force_cluster,
-                 "Make this stopped node the only voter and exit; can lose data, see escd(8)")
-      ->type_name("CLUSTER-ID")
-      ->excludes(plan)
-      ->excludes(check)
-      ->excludes(ready)
-      ->excludes(print);
+  declare_forced_start(app, parsed.forced)->excludes(plan)->excludes(check)->excludes(ready)->excludes(print);
   app.add_subcommand("doctor", "Check whether this machine can run escd, and suggest fixes")
       ->fallthrough()
       ->footer(
@@ -186,7 +194,7 @@ std::expected<CommandLine, CommandLineExit> parse_command_line(int argc, const c
   }
   command.sources.only_shown =
       parsed.print_plan || parsed.print_config || parsed.check_ready || command.action == Action::doctor;
-  command.confirmed_cluster = parsed.force_cluster;
+  command.forced = parsed.forced;
   command.json = parsed.output == "json";
   if (app.count("--config") > 0) command.sources.config_file = parsed.config_file;
   if (app.count("--profile") > 0) command.sources.profile = parsed.profile;

@@ -35,15 +35,16 @@ std::uint64_t number_of(std::string_view cluster_id) {
   return (high << 32) | crc32c(as_bytes(cluster_id), 0x9e3779b9U);
 }
 
-// Returns one more than the highest Raft group id that has a directory, including quarantined ones. Returns 0
-// for a new data directory.
+// Returns one more than the highest Raft group id that has a directory, including quarantined and absent
+// ones. Returns 0 for a new data directory.
 Result<std::uint32_t> groups_present(io::Files& files, const std::string& directory) {
   const auto entries = files.list(directory);
   if (!entries && entries.error().code == Errc::not_found) return 0;
   if (!entries) return std::unexpected(entries.error());
   std::uint32_t groups = 0;
   for (const io::DirectoryEntry& entry : *entries) {
-    if (!entry.is_directory || !entry.name.starts_with(replica::kGroupDirectoryPrefix)) continue;
+    const bool of_replica = entry.is_directory || entry.name.ends_with(replica::kAbsentSuffix);
+    if (!of_replica || !entry.name.starts_with(replica::kGroupDirectoryPrefix)) continue;
     std::uint32_t number = 0;
     const char* const end = entry.name.data() + entry.name.size();
     if (std::from_chars(entry.name.data() + replica::kGroupDirectoryPrefix.size(), end, number).ec ==

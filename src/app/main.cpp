@@ -68,7 +68,7 @@ int run(int argc, char** argv) {
   }
   if (command->action == app::Action::check_ready) return report_readiness(*config);
   if (command->action == app::Action::force_sole_voter)
-    return app::force_sole_voter(*config, command->confirmed_cluster);
+    return app::force_sole_voter(*config, command->forced);
   topo::take_isolated_cpus();
   const auto topology = topo::read_topology(
       {.data_dir = config->data_dir, .wal_dir = config->wal_dir, .listen_host = config->kafka.listen.host});

@@ -115,7 +115,7 @@ Task<void> ask_groups(Kafka& kafka, Kafka& nodes, std::string address, std::int3
   const auto status = co_await (*own)->call<wire::NodeStatusResponse>(status_request, kListResponseWithin);
   if (!status) co_return;
   for (const auto& group : status->message.groups) {
-    if (group.term > 0 || !group.voters.empty()) told.raft_groups.insert(group.group_id);
+    if (group.has_started()) told.raft_groups.insert(group.group_id);
     if (group.serving) told.led.insert(group.group_id);
   }
   for (const auto& group : list->message.groups) {

@@ -5,6 +5,7 @@
 #include "admin/controller_client.h"
 #include "admin/controller_host.h"
 #include "admin/metadata_receiver.h"
+#include "admin/placement_checks.h"
 #include "api/handlers.h"
 #include "cluster/catalog_waiters.h"
 #include "cluster/core_reporter.h"
@@ -19,6 +20,7 @@
 #include "fetch/fetch_session.h"
 #include "groups/coordinators.h"
 #include "groups/group_metrics.h"
+#include "groups/lag_service.h"
 #include "produce/produce_queue.h"
 #include "produce/producer_ids.h"
 #include "produce/record_reader.h"
@@ -85,7 +87,7 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       record_reader_(std::make_unique<RecordReader>(context_)),
       replica_watch_(std::make_unique<ReplicaWatch>(context_, rpc())),
       core_reporter_(std::make_unique<CoreReporter>(context_, *replica_watch_)),
-      group_metrics_(std::make_unique<GroupMetrics>(context_, *coordinators_, *replica_watch_,
+      group_metrics_(std::make_unique<GroupMetrics>(context_, rpc(), *coordinators_, *replica_watch_,
                                                     request_manager_.response_pool(), metrics)),
       fetch_sessions_(std::make_unique<FetchSessions>(context_, metrics)),
       produce_path_(std::make_unique<ProducePath>(
@@ -93,6 +95,8 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       clients_(std::make_unique<Clients>(ConnectionServices{context_, request_manager_, *authenticator_,
                                                             *quotas_, *fetch_sessions_, *produce_path_})),
       metadata_receiver_(std::make_unique<MetadataReceiver>(context_, *clients_)),
+      placement_checks_(std::make_unique<PlacementChecks>(context_, rpc())),
+      lag_service_(std::make_unique<LagService>(context_, rpc(), request_manager_.response_pool())),
       audit_topic_(std::make_unique<AuditTopic>(context_, rpc())),
       limit_survey_(std::make_unique<LimitSurvey>(context_, *clients_, *coordinators_, *transactions_)) {}
 
@@ -109,15 +113,30 @@ const catalog::NodeReport* Broker::report_of(NodeId node) const {
 void Broker::add_group(replica::RaftGroup& group) {
   context_.add_group(group);
   if (group.id() == catalog::kCatalogGroup) {
-    controller_ = std::make_unique<controller::Controller>(controller_host(context_, rpc()), group,
-                                                           *committed_catalog_);
+    report_exchange_ = std::make_unique<ReportExchange>(context_, *service_router_);
+    controller_ = std::make_unique<controller::Controller>(
+        controller_host(context_, rpc(), *report_exchange_), group, *committed_catalog_);
     catalog_follower_ = std::make_unique<CatalogFollower>(context_, *controller_);
     controller_client_ =
         std::make_unique<ControllerClient>(context_, *service_router_, *catalog_follower_, *controller_);
     node_liveness_ = std::make_unique<NodeLiveness>(context_, *service_router_);
-    report_exchange_ = std::make_unique<ReportExchange>(context_, *service_router_);
   }
   metadata_receiver_->on_group_added(group);
+}
+
+void Broker::remove_group(const replica::RaftGroup& group) {
+  // A coordinator that has just been deposed must fail its requests while it is still polled.
+  coordinators_->do_work(context_.env().clock.now());
+  transactions_->do_work(context_.env().clock.now());
+  context_.remove_group(group.id());
+  replica_watch_->forget(group.id());
+  announce_leader(group.id(), NodeId(0), group.term());
+}
+
+void Broker::forget_group(RaftGroupId id) {
+  coordinators_->forget(id);
+  transactions_->forget(id);
+  group_metrics_->forget(id);
 }
 
 void Broker::use_node_links(peer::NodeLinks& links) {
@@ -165,6 +184,7 @@ std::uint32_t Broker::do_work(Nanos now) {
   work += metadata_receiver_->do_work() + coordinators_->do_work(now) + producer_ids_->do_work(now);
   group_metrics_->do_work(now);
   limit_survey_->do_work(now);
+  placement_checks_->do_work(now);
   work += fetches_->do_work();
   clients_->close_outdated_sessions();  // before requests that waited for the catalog resume
   work += catalog_waiters_->do_work(now) + produce_queue_->do_work() + leader_hints_->do_work(now);

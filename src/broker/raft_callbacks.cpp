@@ -13,7 +13,9 @@
 #include "esc/controller/controller.h"
 #include "esc/peer/services.h"
 #include "groups/coordinators.h"
+#include "groups/lag_service.h"
 #include "produce/producer_ids.h"
+#include "transactions/pending_abort.h"
 #include "transactions/transactions.h"
 
 namespace esc::broker {
@@ -45,6 +47,8 @@ void Broker::serve(replica::RaftGroup& group, const peer::RpcCaller& caller, Byt
       return replica_watch_->on_in_sync(group.id(), caller.address.node, caller.service.tag, payload);
     case peer::kServiceBalance: return group.hurry_balance();
     case peer::kServiceTransactions: return transactions_->on_messages(group, payload);
+    case peer::kServiceLagRequest: return lag_service_->on_request(group, caller, payload);
+    case peer::kServiceAbortRequest: return serve_abort(*transactions_, rpc(), group, caller, payload);
     case peer::kServiceQuorumRequest: return report_quorum(context_, rpc(), group, caller);
     case peer::kServiceForwardedRequest: return catalog_waiters_->on_request(caller, payload);
     case peer::kServiceNodeReport:

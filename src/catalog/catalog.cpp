@@ -9,7 +9,7 @@ namespace {
 
 // The catalog is saved in the lowest version that can represent it. Version 2 adds nodes. Version 3 adds
 // leader preferences, the Raft group count and dynamic settings. Version 4 adds users, ACLs and quotas.
-// Version 5 adds credential origins, user groups and logouts.
+// Version 5 adds credential origins, user groups, logouts and placements.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;
@@ -78,7 +78,7 @@ CatalogChange Catalog::apply_change(command::SetLeaderPreference command) {
     *place = std::move(command.order);
   else
     leader_preferences_.insert(place, std::move(command.order));
-  return {.leader_preferences = true};
+  return {.replicas = true};
 }
 
 CatalogChange Catalog::apply_change(command::SetSettings command) {
@@ -143,6 +143,25 @@ CatalogChange Catalog::apply_change(command::SetLogouts command) {
   return {};
 }
 
+CatalogChange Catalog::apply_change(command::BeginMove command) {
+  Placement& placement = placements_[command.group];
+  placement.nodes = std::move(command.nodes);
+  placement.former = std::move(command.former);
+  placement.holders = std::move(command.holders);
+  placement.since = applied_;
+  std::erase_if(leader_preferences_,
+                [&](const LeaderPreference& each) { return each.group == command.group; });
+  return {.replicas = true};
+}
+
+CatalogChange Catalog::apply_change(command::SettleMembers command) {
+  const auto found = placements_.find(command.group);
+  if (found == placements_.end() || found->second.since != command.since) return {};
+  if (command.ends_move) found->second.former = found->second.holders = {};
+  found->second.settled = std::move(command.settled);
+  return {.replicas = true};
+}
+
 void Catalog::add(Topic topic) {
   for (const PartitionAssignment& assignment : topic.partitions) note(assignment);
   partition_count_ += topic.partitions.size();
@@ -158,9 +177,10 @@ void Catalog::note(const PartitionAssignment& assignment) {
 
 void Catalog::save(std::vector<std::byte>& out) const {
   ByteWriter writer(out);
-  const bool of_level_4 = !logouts_.empty() || std::ranges::any_of(users_, [](const auto& named) {
-    return named.second.origin != CredentialOrigin::unrecorded || !named.second.groups.empty();
-  });
+  const bool of_level_4 =
+      !logouts_.empty() || !placements_.empty() || std::ranges::any_of(users_, [](const auto& named) {
+        return named.second.origin != CredentialOrigin::unrecorded || !named.second.groups.empty();
+      });
   const bool of_level_3 = !users_.empty() || !acls_.empty() || !quotas_.empty() || of_level_4;
   const bool of_level_2 =
       !leader_preferences_.empty() || !settings_.empty() || groups_ != RaftGroupCount() || of_level_3;
@@ -192,6 +212,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
     write_fields(writer, user.groups);
   }
   write_fields(writer, logouts_);
+  write_fields(writer, placements_);
 }
 
 Status Catalog::load(ByteView state) {
@@ -212,6 +233,7 @@ Status Catalog::load(ByteView state) {
   next_partition_id_ = std::max(next_partition_id_, next);
   nodes_ = {};
   leader_preferences_.clear();
+  placements_.clear();
   settings_.clear();
   groups_ = {};
   users_.clear();
@@ -239,6 +261,8 @@ Status Catalog::load(ByteView state) {
     }
     for (auto& each : read_fields<std::vector<std::pair<std::string, Logouts>>>(reader))
       logouts_.insert(std::move(each));
+    for (auto& each : read_fields<std::vector<std::pair<RaftGroupId, Placement>>>(reader))
+      placements_.insert(std::move(each));
   }
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint cannot be decoded");
   return {};
@@ -253,6 +277,11 @@ const Settings& Catalog::settings_of(const SettingsOwner& owner) const {
 const LeaderPreference* Catalog::leader_preference(RaftGroupId group) const {
   const auto found = std::ranges::find(leader_preferences_, group, &LeaderPreference::group);
   return found == leader_preferences_.end() ? nullptr : &*found;
+}
+
+const Placement* Catalog::placement(RaftGroupId group) const {
+  const auto found = placements_.find(group);
+  return found == placements_.end() ? nullptr : &found->second;
 }
 
 const User* Catalog::find_user(std::string_view name) const {

@@ -1,6 +1,7 @@
 #include "esc/catalog/placement.h"
 
 #include <algorithm>
+#include <iterator>
 
 namespace esc::catalog {
 
@@ -36,14 +37,33 @@ std::vector<NodeId> replicas_of(const Catalog& catalog, std::span<const NodeReco
       if (node.leaving == leaving) order.push_back(node.node);
   }
   const std::ptrdiff_t staying = std::ranges::count(nodes, false, &NodeRecord::leaving);
-  if (const LeaderPreference* const chosen = catalog.leader_preference(group)) {
-    const auto place = [chosen](NodeId node) { return std::ranges::find(chosen->nodes, node); };
-    std::ranges::stable_sort(order, {}, place);
-  } else if (staying > 0) {
+  const Placement* const placement = catalog.placement(group);
+  const LeaderPreference* const chosen = catalog.leader_preference(group);
+  if (placement != nullptr && !placement->nodes.empty()) {
+    order = placement->nodes;
+    std::ranges::copy_if(placement->holders, std::back_inserter(order),
+                         [placement](NodeId node) { return !placement->includes(node); });
+  } else if (chosen == nullptr && staying > 0) {
     std::rotate(order.begin(), order.begin() + std::ptrdiff_t{group.value()} % staying,
                 order.begin() + staying);
   }
+  if (chosen != nullptr)
+    std::ranges::stable_sort(order, {},
+                             [chosen](NodeId node) { return std::ranges::find(chosen->nodes, node); });
   return order;
+}
+
+std::vector<NodeId> placed_nodes(const Placement& placement, std::span<const NodeRecord> nodes) {
+  std::vector<NodeId> placed;
+  for (const NodeRecord& node : nodes) {
+    if (!node.leaving && placement.includes(node.node)) placed.push_back(node.node);
+  }
+  return placed;
+}
+
+bool is_placed(const Catalog& catalog, RaftGroupId group, NodeId node) {
+  const Placement* const placement = catalog.placement(group);
+  return catalog.nodes().stays(node) && (placement == nullptr || placement->includes(node));
 }
 
 }  // namespace esc::catalog

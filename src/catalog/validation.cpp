@@ -9,6 +9,7 @@
 
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
+#include "esc/catalog/moves.h"
 #include "esc/catalog/node_settings.h"
 #include "esc/catalog/placement.h"
 #include "esc/catalog/quota_keys.h"
@@ -25,11 +26,15 @@ constexpr std::size_t kInternalTopics = 20;
 constexpr std::size_t kInternalPartitions = 1000;
 
 // Assigns each new partition to the Raft group with the fewest partitions of this topic. Ties are broken
-// round-robin.
+// round-robin. A Raft group that was moved to fewer than `replicas_min` nodes gets none.
 std::vector<PartitionAssignment> assign(const ValidationContext& context, const Catalog& master,
-                                        const std::vector<PartitionAssignment>& existing,
-                                        std::int32_t count) {
-  const std::vector<RaftGroupId>& groups = context.groups_in_use;
+                                        const std::vector<PartitionAssignment>& existing, std::int32_t count,
+                                        std::int64_t replicas_min) {
+  std::vector<RaftGroupId> groups = context.groups_in_use;
+  std::erase_if(groups, [&](RaftGroupId group) {
+    const Placement* const placement = master.placement(group);
+    return placement != nullptr && !placement->nodes.empty() && std::ssize(placement->nodes) < replicas_min;
+  });
   std::vector<std::int64_t> dealt;
   for (const RaftGroupId group : groups)
     dealt.push_back(std::ranges::count(existing, group, &PartitionAssignment::group));
@@ -155,9 +160,13 @@ struct Validator {
   Validated operator()(const ChangeAcls& admin_request) const;
   Validated operator()(const ChangeQuota& admin_request) const;
   Validated operator()(const EndSession& admin_request) const;
+  Validated operator()(const MoveReplicas& admin_request) const;
 
   [[nodiscard]] std::vector<NodeId> replicas(RaftGroupId group) const {
     return replicas_of(master, nodes_of(master, context.options).nodes, group);
+  }
+  [[nodiscard]] std::int64_t min_insync_replicas(const TopicOverrides& overrides) const {
+    return resolve(context.options.topic_defaults, overrides).min_insync_replicas;
   }
 };
 
@@ -187,7 +196,7 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
       admin_request.partitions == -1 ? context.options.default_partitions : admin_request.partitions;
   if (count < 1)
     return rejected(wire::ErrorCode::invalid_partitions, "the number of partitions must be at least 1");
-  // Every node stores every partition, which satisfies any smaller replication factor.
+  // Raft group 0 is on every node, which satisfies any smaller replication factor.
   const auto nodes = static_cast<std::int16_t>(replicas(context.groups_in_use.front()).size());
   if (admin_request.replication_factor != -1 &&
       (admin_request.replication_factor < 1 || admin_request.replication_factor > nodes)) {
@@ -208,9 +217,11 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
   if (const Status status = check_topic_budget(context, master, {}, *overrides); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
   adopt_new_defaults(*overrides);
+  const auto replicas_min =
+      std::max<std::int64_t>(admin_request.replication_factor, min_insync_replicas(*overrides));
   Topic topic{.id = new_topic_id(context.prng),
               .name = admin_request.topic,
-              .partitions = assign(context, master, {}, count),
+              .partitions = assign(context, master, {}, count, replicas_min),
               .overrides = *std::move(overrides)};
   outcome.id = topic.id;
   outcome.partitions = count;
@@ -243,7 +254,8 @@ Validated Validator::operator()(const AddPartitions& admin_request) const {
           over_limits(context, master, admin_request.topic, 0, static_cast<std::size_t>(added));
       !over.empty())
     return rejected(wire::ErrorCode::policy_violation, std::move(over));
-  return command::AddPartitions{topic->id, assign(context, master, topic->partitions, added)};
+  return command::AddPartitions{
+      topic->id, assign(context, master, topic->partitions, added, min_insync_replicas(topic->overrides))};
 }
 
 Validated Validator::operator()(const ConfigureTopic& admin_request) const {
@@ -325,6 +337,10 @@ Validated Validator::operator()(const ChooseLeader& admin_request) const {
   LeaderPreference wanted{.group = topic->partitions[static_cast<std::size_t>(admin_request.partition)].group,
                           .nodes = admin_request.nodes};
   if (wanted.nodes == replicas(wanted.group)) return {};
+  if (const Placement* const placement = master.placement(wanted.group); placement && placement->moving()) {
+    return rejected(wire::ErrorCode::reassignment_in_progress,
+                    "the partition's Raft group is being moved; wait until the move has ended");
+  }
   if (context.level < FeatureLevel(2)) {
     return rejected(wire::ErrorCode::policy_violation,
                     "setting a preferred leader needs feature level 2: upgrade all nodes, then run esctl "
@@ -355,6 +371,19 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
                   " Raft groups at most; one or two per data core of the smallest node are enough");
   }
   return command::SetRaftGroupCount{{.groups = wanted, .later = now.later + wanted - now.groups}};
+}
+
+Validated Validator::operator()(const MoveReplicas& admin_request) const {
+  if (context.level < kLevelOfPlacements)
+    return rejected(wire::ErrorCode::policy_violation, std::string(kMovesNeedLevel));
+  if (std::ranges::find(context.groups_in_use, admin_request.group) == context.groups_in_use.end()) {
+    return rejected(wire::ErrorCode::resource_not_found,
+                    "no such Raft group has started; see esctl cluster placement");
+  }
+  if (std::string problem = move_problem(master, context.options, admin_request); !problem.empty())
+    return rejected(wire::ErrorCode::invalid_replica_assignment, std::move(problem));
+  if (auto command = begin_move(master, context.options, admin_request)) return *std::move(command);
+  return {};
 }
 
 std::unexpected<Rejected> no_such_user(const std::string& name) {

@@ -43,7 +43,7 @@ class HealthEvaluator {
   explicit HealthEvaluator(std::span<const NodeReport> nodes) : nodes_(nodes) {
     for (const NodeReport& node : nodes) {
       std::size_t begun = node.status == nullptr ? 0 : node.status->groups.size();
-      while (begun > 0 && !has_begun(node.status->groups[begun - 1])) --begun;
+      while (begun > 0 && !node.status->groups[begun - 1].has_started()) --begun;
       groups_ = std::max(groups_, static_cast<std::int32_t>(begun));
     }
   }
@@ -61,6 +61,7 @@ class HealthEvaluator {
     evaluate_lags();
     evaluate_clocks();
     evaluate_certificates();
+    report_moves();
     report_limits();
     report_datagram_paths();
     report_open();
@@ -71,8 +72,6 @@ class HealthEvaluator {
   }
 
  private:
-  static bool has_begun(const NodeStatus::Group& group) { return group.term > 0 || !group.voters.empty(); }
-
   [[nodiscard]] const NodeReport* find(std::int32_t id) const {
     const auto found = std::ranges::find(nodes_, id, &NodeReport::id);
     return found == nodes_.end() ? nullptr : &*found;
@@ -80,7 +79,8 @@ class HealthEvaluator {
   [[nodiscard]] static const NodeStatus::Group* told(const NodeReport* node, std::int32_t group) {
     if (node == nullptr || node->status == nullptr) return nullptr;
     const auto index = static_cast<std::size_t>(group);
-    return index < node->status->groups.size() ? &node->status->groups[index] : nullptr;
+    const auto& groups = node->status->groups;
+    return index < groups.size() && !groups[index].absent ? &groups[index] : nullptr;
   }
   [[nodiscard]] const NodeStatus::Group* told(std::int32_t node, std::int32_t group) const {
     return told(find(node), group);
@@ -107,10 +107,27 @@ class HealthEvaluator {
     }
     return newest;
   }
+  // Returns the nodes of a moved Raft group. Every node knows them, even if no replica responds.
+  [[nodiscard]] Numbers placed(std::int32_t group) const {
+    for (const NodeReport& node : nodes_) {
+      if (node.status == nullptr || group >= std::ssize(node.status->groups)) continue;
+      const NodeStatus::Group& own = node.status->groups[static_cast<std::size_t>(group)];
+      const auto& ids = own.former_nodes.empty() ? own.placed_nodes : own.former_nodes;
+      if (!ids.empty()) return {ids.begin(), ids.end()};
+    }
+    return {};
+  }
+  // Returns true if a move is filling the node's replica or has left it behind. The Raft group does not need
+  // it.
+  [[nodiscard]] static bool is_spare(const NodeStatus::Group& leader, std::int32_t node) {
+    if (!leader.is_moved() || among(leader.voters, node)) return false;
+    const bool is_placed = leader.placed_nodes.empty() || among(leader.placed_nodes, node);
+    return !is_placed || (!leader.former_nodes.empty() && !among(leader.former_nodes, node));
+  }
   // Returns the voters. A single node reports none, but is itself the voter.
   [[nodiscard]] Numbers voters(std::int32_t group) const {
     const NodeStatus::Group* const known = newest(group);
-    if (known == nullptr) return {};
+    if (known == nullptr || (known->is_moved() && known->voters.empty())) return placed(group);
     if (known->voters.empty() && known->leader_id != -1) return {known->leader_id};
     return {known->voters.begin(), known->voters.end()};
   }
@@ -202,8 +219,9 @@ class HealthEvaluator {
 
   void evaluate_data() {
     for (const NodeReport& node : nodes_) {
-      const Numbers groups = groups_where(
-          [&](std::int32_t group) { return leading(group) != nullptr && blank(node.id, group); });
+      const Numbers groups = groups_where([&](std::int32_t group) {
+        return leading(group) != nullptr && !is_spare(*leading(group), node.id) && blank(node.id, group);
+      });
       if (!groups.empty())
         health_.degraded.push_back(counted("node", Numbers{node.id}) + " has no data for " +
                                    counted("Raft group", groups) +
@@ -289,7 +307,7 @@ class HealthEvaluator {
       const Numbers groups = groups_where([&](std::int32_t group) {
         const NodeStatus::Group* const leader = leading(group);
         if (leader == nullptr || node.status == nullptr || blank(node.id, group) ||
-            broken_.contains(std::minmax(node.id, leader->leader_id)))
+            is_spare(*leader, node.id) || broken_.contains(std::minmax(node.id, leader->leader_id)))
           return false;
         const auto lag = late(*leader, node.id);
         if (lag && by.empty()) by = *lag;
@@ -337,6 +355,15 @@ class HealthEvaluator {
       for (const auto& own : node.status->listener_certificates)
         evaluate_certificate(node, "the certificate of listener " + shown(own.listener), own.end_ms);
     }
+  }
+
+  void report_moves() {
+    const Numbers groups = groups_where([&](std::int32_t group) {
+      return leading(group) != nullptr && !leading(group)->former_nodes.empty();
+    });
+    if (!groups.empty())
+      health_.notes.push_back(counted("Raft group", groups) + (groups.size() == 1 ? " is" : " are") +
+                              " moving: see esctl cluster placement");
   }
 
   // A limit does not degrade the cluster: restarts and upgrades, which wait for health, remain safe.

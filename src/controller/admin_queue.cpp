@@ -38,6 +38,10 @@ bool depends_on_group_count(const catalog::CatalogRequest& admin_request) {
          std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked);
 }
 
+bool is_move(const catalog::CatalogRequest& admin_request) {
+  return std::holds_alternative<catalog::MoveReplicas>(admin_request.asked);
+}
+
 void drop_half(catalog::CatalogCommand& command) {
   auto* const acls = std::get_if<catalog::command::ChangeAcls>(&command);
   if (acls != nullptr && acls->added.size() > 1) acls->added.resize(acls->added.size() / 2);
@@ -53,7 +57,14 @@ void AdminQueue::enqueue(AdminBatch& batch) {
   batches_.push_back(batch);
 }
 
-std::uint32_t AdminQueue::do_work(Nanos now, Index known, bool sized) {
+bool AdminQueue::proposes_move() {
+  if (batches_.empty() || !group_.leading()) return false;
+  const AdminBatch& batch = batches_.front();
+  return batch.term == group_.term() && batch.last_index > master_.applied() &&
+         std::ranges::any_of(batch.admin_requests, is_move);
+}
+
+std::uint32_t AdminQueue::do_work(Nanos now, Index known, Preconditions met) {
   const std::uint32_t replied = reply_to_revocations(known);
   if (replied > 0 || batches_.empty() || batches_.front().asking) return replied;
   AdminBatch& batch = batches_.front();
@@ -61,7 +72,8 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known, bool sized) {
     if (batch.cursor == 0 && !batch.still_allowed()) batch.reject_outdated();
     if (group_.leading() && (batch.term == Term(0) || batch.term == group_.term())) {
       batch.term = group_.term();
-      if (!sized && std::ranges::any_of(batch.admin_requests, depends_on_group_count)) return 0;
+      if (!met.sized && std::ranges::any_of(batch.admin_requests, depends_on_group_count)) return 0;
+      if (!met.nodes_committed && std::ranges::any_of(batch.admin_requests, is_move)) return 0;
       if (upgrade_.initial_level_pending() || !propose(batch)) return 0;
     } else {
       if (!settle_last(batch, now)) return 0;

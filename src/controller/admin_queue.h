@@ -22,6 +22,12 @@ namespace esc::controller {
 
 class AdminQueue {
  public:
+  // The conditions for which some kinds of admin requests wait.
+  struct Preconditions {
+    bool sized = false;            // the result of InitialSizing::advance()
+    bool nodes_committed = false;  // the result of NodeAdmin::committed()
+  };
+
   // `group` is Raft group 0, and `master` is its committed catalog. `leases` tracks the authorization leases
   // of the other nodes.
   AdminQueue(const Host& host, replica::RaftGroup& group, const catalog::Catalog& master,
@@ -34,8 +40,10 @@ class AdminQueue {
   // error.
   void enqueue(AdminBatch& batch);
   // Advances the oldest batch. `known` is the highest Raft index of the catalog that all cores of this node
-  // have applied. `sized` is the result of InitialSizing::advance().
-  std::uint32_t do_work(Nanos now, Index known, bool sized);
+  // have applied.
+  std::uint32_t do_work(Nanos now, Index known, Preconditions met);
+  // Returns true while a batch that moves replicas has an uncommitted proposal.
+  [[nodiscard]] bool proposes_move();
   // Replies to a finished batch. The reply to a revocation is delayed.
   void reply(AdminBatch& batch);
   // Stores the report from `node` that it has applied the catalog up to `index`.

@@ -5,6 +5,7 @@
 #include "forwarded_batches.h"
 #include "initial_sizing.h"
 #include "lease_granter.h"
+#include "move_tracker.h"
 #include "node_admin.h"
 #include "upgrade.h"
 
@@ -18,6 +19,7 @@ struct Controller::Parts {
   NodeAdmin nodes{host, group, upgrade};
   LeaseGranter leases{host, group, committed.state()};
   InitialSizing sizing{host, group, committed.state()};
+  MoveTracker moves{host, group, committed.state()};
   ForwardedBatches forwarded{host.rpc};
   AdminQueue queue{host, group, committed.state(), upgrade, leases.given()};
 };
@@ -71,6 +73,7 @@ void Controller::serve(const peer::RpcCaller& caller, ByteView payload) {
     case peer::kServiceCatalogKnown: return parts.queue.known_at(from, Index(caller.service.tag));
     case peer::kServiceHome: return parts.nodes.on_address_report(from, payload);
     case peer::kServiceCoresRequest: return parts.sizing.on_request(caller);
+    case peer::kServiceCatalogIndexRequest:
     case peer::kServiceLease: return parts.leases.on_request(caller);
     default: return;
   }
@@ -81,8 +84,13 @@ std::uint32_t Controller::do_work(Nanos now, const HostProgress& progress) {
   std::uint32_t work = parts.upgrade.do_work(now, progress.level);
   if (!progress.started) return work;
   parts.leases.do_work();
-  work += parts.nodes.do_work(now, parts.committed.state(), progress.applied);
-  return work + parts.queue.do_work(now, progress.applied, parts.sizing.advance(now));
+  parts.moves.do_work(now);
+  // A move and a change of the node list are validated against each other, so only one may be uncommitted.
+  const catalog::Catalog& master = parts.committed.state();
+  if (!parts.queue.proposes_move()) work += parts.nodes.do_work(now, master, progress.applied);
+  return work + parts.queue.do_work(
+                    now, progress.applied,
+                    {.sized = parts.sizing.advance(now), .nodes_committed = parts.nodes.committed(master)});
 }
 
 bool Controller::leading() const {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "esc/base/byte_codec.h"
+#include "esc/peer/services.h"
 
 namespace esc::controller {
 namespace {
@@ -21,7 +22,8 @@ void LeaseGranter::do_work() {
 
 void LeaseGranter::on_request(const peer::RpcCaller& caller) {
   if (!group_.leading() || arrived_.size() >= kLeaseRequestsMax) return;
-  given_.asked_by(caller.address.node, host_.env.clock.since_boot());
+  if (caller.service.kind == peer::kServiceLease)
+    given_.asked_by(caller.address.node, host_.env.clock.since_boot());
   arrived_.push_back(caller);
 }
 

@@ -1,5 +1,6 @@
 // Grants authorization leases on the leader of Raft group 0. esc/controller/authorization_lease.h has the
-// protocol.
+// protocol. A lease is the catalog index at a confirmed leadership, which the leaders of other Raft groups
+// also request before they change their members.
 //
 // Threading: the core of Raft group 0.
 #pragma once
@@ -18,7 +19,7 @@ class LeaseGranter {
   LeaseGranter(const Host& host, replica::RaftGroup& group, const catalog::Catalog& master)
       : host_(host), group_(group), master_(master) {}
 
-  // Handles kServiceLease.
+  // Handles kServiceLease and kServiceCatalogIndexRequest.
   void on_request(const peer::RpcCaller& caller);
   void do_work();
   [[nodiscard]] const GivenLeases& given() const { return given_; }

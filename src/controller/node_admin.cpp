@@ -26,6 +26,7 @@ std::uint32_t NodeAdmin::do_work(Nanos now, const catalog::Catalog& master, Inde
     // An uncommitted proposal may be lost when leadership changes.
     pending_ = Index(0);
     nobody_counts_ = NodeId(0);
+    leaving_since_ = Index(0);
     term_ = group_.leading() ? group_.term() : Term(0);
     if (!admin_requests_.empty() && admin_requests_.front().index > master.applied()) {
       admin_requests_.front().index = Index(0);
@@ -34,8 +35,8 @@ std::uint32_t NodeAdmin::do_work(Nanos now, const catalog::Catalog& master, Inde
     }
   }
   const std::uint32_t work = respond(master, known);
-  if (group_.leading() && pending_ <= master.applied()) finish_removal(now, master);
-  if (group_.leading() && pending_ <= master.applied()) propose_address_changes(now, master);
+  if (group_.leading() && committed(master)) finish_removal(now, master);
+  if (group_.leading() && committed(master)) propose_address_changes(now, master);
   return work;
 }
 
@@ -44,7 +45,7 @@ std::uint32_t NodeAdmin::respond(const catalog::Catalog& master, Index known) {
   while (!admin_requests_.empty()) {
     NodeChangeRequest& admin_request = admin_requests_.front();
     if (admin_request.index == Index(0) && admin_request.code == wire::ErrorCode::none) {
-      if (pending_ > master.applied() || !apply_change(admin_request, master)) return work;
+      if (!committed(master) || !apply_change(admin_request, master)) return work;
     }
     if (admin_request.index > known && host_.injected_bug != InjectedBug::nodes_changed_early) return work;
     admin_requests_.pop_front();
@@ -73,7 +74,7 @@ bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const catalog::Ca
   }
   NodeList nodes = catalog::nodes_of(master, host_.options);
   if (admin_request.remove) {
-    request_remove(admin_request, nodes);
+    request_remove(admin_request, master, nodes);
   } else {
     request_add(admin_request, nodes);
   }
@@ -139,7 +140,7 @@ std::string NodeAdmin::reject_remove(const NodeList& nodes, NodeId node) const {
     if (other.leaving) return name_of(other.node) + " is being decommissioned; wait until that has finished";
   }
   if (nodes.nodes.size() == 1) return "the only node of a cluster cannot be removed";
-  // Checking Raft group 0 is enough, because all Raft groups have the same members.
+  // Checking Raft group 0 is enough, because the other Raft groups of this node have the same members.
   const raft::Core& core = group_.core();
   const Nanos now = host_.env.clock.now();
   std::size_t remaining = 0;
@@ -159,7 +160,8 @@ std::string NodeAdmin::reject_remove(const NodeList& nodes, NodeId node) const {
          " voters would be up, which is not a majority; first start the other nodes or add a node";
 }
 
-void NodeAdmin::request_remove(NodeChangeRequest& admin_request, NodeList& nodes) {
+void NodeAdmin::request_remove(NodeChangeRequest& admin_request, const catalog::Catalog& master,
+                               NodeList& nodes) {
   const auto found = std::ranges::find(nodes.nodes, admin_request.record.node, &NodeRecord::node);
   if (found == nodes.nodes.end()) {
     admin_request.code = wire::ErrorCode::resource_not_found;
@@ -167,7 +169,9 @@ void NodeAdmin::request_remove(NodeChangeRequest& admin_request, NodeList& nodes
     return;
   }
   if (found->leaving) return;  // a repeated request
-  if (std::string problem = reject_remove(nodes, admin_request.record.node); !problem.empty()) {
+  std::string problem = catalog::removal_problem(master, found->node);
+  if (problem.empty()) problem = reject_remove(nodes, found->node);
+  if (!problem.empty()) {
     admin_request.code = wire::ErrorCode::policy_violation;
     admin_request.message = std::move(problem);
     return;
@@ -229,7 +233,12 @@ void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& maste
 void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
   const auto& nodes = master.nodes().nodes;
   const auto leaving = std::ranges::find_if(nodes, &NodeRecord::leaving);
-  if (leaving == nodes.end() || checking_) return;
+  if (leaving == nodes.end()) {
+    leaving_since_ = Index(0);
+    return;
+  }
+  if (leaving_since_ == Index(0)) leaving_since_ = master.applied();
+  if (checking_) return;
   if (nobody_counts_ == leaving->node) {
     NodeList rest = master.nodes();
     std::erase_if(rest.nodes, &NodeRecord::leaving);
@@ -239,11 +248,12 @@ void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
     if (propose(rest, index)) nobody_counts_ = NodeId(0);
   } else if (now >= next_check_) {
     next_check_ = now + kCheckInterval;
-    check_leaving(leaving->node);
+    if (catalog::moved_groups_omit(master, host_.reports(), leaving->node, leaving_since_))
+      check_leaving(leaving->node);
   }
 }
 
-// Checks whether all Raft groups have committed the node's removal.
+// Checks whether all other Raft groups have committed the node's removal.
 void NodeAdmin::check_leaving(NodeId node) {
   checking_ = true;
   host_.find_member(node, [this, node](bool is_member) {

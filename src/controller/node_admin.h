@@ -31,6 +31,9 @@ class NodeAdmin {
   // local cores have applied.
   std::uint32_t do_work(Nanos now, const catalog::Catalog& master, Index known);
 
+  // Returns true unless a proposed node list is still uncommitted.
+  [[nodiscard]] bool committed(const catalog::Catalog& master) const { return pending_ <= master.applied(); }
+
   // Handles kServiceHome, in which another node reports its addresses.
   void on_address_report(NodeId from, ByteView payload) { node_addresses_.on_report(from, payload); }
 
@@ -42,7 +45,7 @@ class NodeAdmin {
   // Proposes or rejects the change. Returns false if the Raft log has no room and the caller must retry.
   [[nodiscard]] bool apply_change(NodeChangeRequest& admin_request, const catalog::Catalog& master);
   void request_add(NodeChangeRequest& admin_request, NodeList& nodes);
-  void request_remove(NodeChangeRequest& admin_request, NodeList& nodes);
+  void request_remove(NodeChangeRequest& admin_request, const catalog::Catalog& master, NodeList& nodes);
   [[nodiscard]] std::string reject_remove(const NodeList& nodes, NodeId node) const;
   [[nodiscard]] bool propose(const NodeList& nodes, Index& index);
   // Proposes a new node list if nodes have reported new addresses.
@@ -61,6 +64,7 @@ class NodeAdmin {
   Term term_;
   bool checking_ = false;
   NodeId nobody_counts_;  // a leaving node that all Raft groups have removed; 0 if none
+  Index leaving_since_;   // a catalog index at which the leaving node is marked; 0 if no node is leaving
   Nanos next_check_ = 0;
   NodeAddresses node_addresses_;
   Nanos next_settling_ = 0;

@@ -219,6 +219,11 @@ Status PosixFiles::remove(const std::string& path) {
   return {};
 }
 
+Status PosixFiles::remove_directory(const std::string& path) {
+  if (::rmdir(path.c_str()) != 0) return system_failure(errno, "cannot remove", path);
+  return {};
+}
+
 Result<bool> PosixFiles::exists(const std::string& path) {
   struct stat info{};
   if (::stat(path.c_str(), &info) == 0) return true;

@@ -155,7 +155,7 @@ std::vector<State::RaftGroup> State::groups() const {
   for (const Node& node : nodes_) {
     const auto& told = node.status->groups;
     std::size_t begun = told.size();
-    while (begun > 0 && told[begun - 1].term == 0 && told[begun - 1].voters.empty()) --begun;
+    while (begun > 0 && !told[begun - 1].has_started()) --begun;
     count = std::max(count, begun);
   }
   std::vector<RaftGroup> groups(count);
@@ -163,7 +163,8 @@ std::vector<State::RaftGroup> State::groups() const {
     for (std::size_t i = 0; i < std::min(count, node.status->groups.size()); ++i) {
       const auto& told = node.status->groups[i];
       RaftGroup& group = groups[i];
-      if (group.voters.empty()) group.voters = {told.voters.begin(), told.voters.end()};
+      const auto& voters = told.voters.empty() ? told.placed_nodes : told.voters;
+      if (group.voters.empty()) group.voters = {voters.begin(), voters.end()};
       if (told.leader_id != node.id || told.term < group.term) continue;
       group = {.leader = node.id,
                .term = told.term,

@@ -15,6 +15,7 @@
 #include "esc/async_client/transactions.h"
 #include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
+#include "esc/client/partition_sizes.h"
 #include "esc/json/json_view.h"
 #include "esc/wire/api/describe_log_dirs.h"
 
@@ -480,19 +481,27 @@ Task<void> Survey::measure_growth(std::map<async_client::PartitionRef, async_cli
   }
 }
 
-// One node's response is enough, because every node has a replica of every partition.
+// One node's response is enough while every node has a replica of every partition.
+std::vector<async_client::Place> Survey::nodes_with_data() const {
+  std::vector<async_client::Place> places;
+  bool moved = false;
+  for (const client::NodeReport& node : state_.words()) {
+    if (node.status == nullptr) continue;
+    moved = moved || node.status->has_moved_groups();
+    places.push_back(async_client::Place::node(node.id));
+  }
+  if (!moved) places.assign(1, async_client::Place::any_node());
+  return places;
+}
+
 Task<Outcome<void>> Survey::measure_bytes() {
   const wire::DescribeLogDirsRequest request;
-  const auto reply =
-      co_await nodes_.ask<wire::DescribeLogDirsResponse>(async_client::Place::any_node(), request);
-  if (!reply) co_return std::unexpected(reply.error());
-  std::map<std::string, std::map<std::int32_t, std::int64_t>> bytes;
-  for (const auto& directory : reply->message.results) {
-    for (const auto& topic : directory.topics) {
-      auto& partitions = bytes[std::string(topic.name)];
-      for (const auto& partition : topic.partitions)
-        partitions[partition.partition_index] += partition.partition_size;
-    }
+  const std::vector<async_client::Place> places = nodes_with_data();
+  client::PartitionSizes bytes;
+  for (const async_client::Place& place : places) {
+    const auto reply = co_await nodes_.ask<wire::DescribeLogDirsResponse>(place, request);
+    if (!reply) co_return std::unexpected(reply.error());
+    client::merge_sizes(reply->message, bytes);
   }
   for (auto& [name, topic] : topics_) {
     const auto found = bytes.find(name);
@@ -508,13 +517,15 @@ Task<Outcome<void>> Survey::measure_bytes() {
 Task<void> Survey::count_abort_markers() {
   if (topics_.empty()) co_return;
   const wire::NodeStatusRequest request{.sections = wire::status_section::kAbortMarkers};
-  const auto reply = co_await nodes_.ask<wire::NodeStatusResponse>(async_client::Place::any_node(), request);
-  if (!reply || reply->message.sections == 0) co_return;
-  for (auto& [name, topic] : topics_) topic.abort_markers = 0;
-  for (const auto& markers : reply->message.abort_markers) {
-    const auto found = topics_.find(std::string(markers.topic));
-    if (found != topics_.end()) found->second.abort_markers = markers.count;
+  const std::vector<async_client::Place> places = nodes_with_data();
+  std::map<std::string, std::int64_t> counts;
+  for (const async_client::Place& place : places) {
+    const auto reply = co_await nodes_.ask<wire::NodeStatusResponse>(place, request);
+    if (!reply || reply->message.sections == 0) co_return;
+    for (const auto& markers : reply->message.abort_markers)
+      counts[std::string(markers.topic)] += markers.count;
   }
+  for (auto& [name, topic] : topics_) topic.abort_markers = counts[name];
 }
 
 }  // namespace esc::monitor

@@ -158,8 +158,12 @@ bool Links::connected(const Peer& peer) {
   return peer.active != nullptr || peer.next != nullptr || peer.dialling != nullptr;
 }
 
+bool Links::seeks(NodeId node) const {
+  return dialing_ && (dialed_peers_.empty() || std::ranges::find(dialed_peers_, node) != dialed_peers_.end());
+}
+
 bool Links::wants_dial(const Peer& peer) const {
-  return dialing_ && !peer.removed && !connected(peer);
+  return !peer.removed && !connected(peer) && seeks(peer.address.node);
 }
 
 void Links::dial(Peer& peer, Nanos now) {
@@ -244,7 +248,7 @@ Rejection Links::evaluate(const Hello& hello) const {
   if (std::ranges::find(removed_, hello.from) != removed_.end()) return Rejection::removed;
   const Peer* const peer = find(hello.from);
   // A peer that was not found at its address may dial, unless a newer attempt has already connected.
-  const bool sought = peer != nullptr && (peer->astray || !dialing_) && peer->active == nullptr &&
+  const bool sought = peer != nullptr && (peer->astray || !seeks(hello.from)) && peer->active == nullptr &&
                       peer->next == nullptr && (peer->dialling == nullptr || peer->dialling->connecting());
   if (hello.from >= options_.self && !sought) return Rejection::direction;
   return peer == nullptr ? Rejection::unknown_node : Rejection::none;
@@ -339,7 +343,7 @@ void Links::try_promote(Peer& peer) {
   ++stats_.links_up;
   log_.info("peer_link_up",
             {group_field(), {"peer", peer.address.node}, {"encrypted", peer.active->encrypted()}});
-  if (dialing_ && dials(peer.address.node) && !peer.active->dialled()) log_moved(peer);
+  if (seeks(peer.address.node) && dials(peer.address.node) && !peer.active->dialled()) log_moved(peer);
   peer.active->go_up();
 }
 

@@ -21,6 +21,10 @@ struct FlightEvents {
     if (std::exchange(appends_dropped, stats.appends_dropped) != stats.appends_dropped)
       recorder.note(flight::Event::append_dropped);
   }
+  void end_all(flight::CoreRecorder& recorder) {
+    for (flight::Condition* const condition : {&election, &checkpoint, &compaction})
+      condition->set(recorder, false);
+  }
 };
 
 }  // namespace esc::replica

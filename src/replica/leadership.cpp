@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "members/placement_rules.h"
 #include "raft_group_parts.h"
 
 namespace esc::replica {
@@ -32,7 +33,7 @@ void Leadership::change(const raft::LeadershipChange& change) {
 }
 
 void Leadership::committed(Index index) {
-  if (noop_index_ == Index(0) || index < noop_index_ || !catalog_current_) return;
+  if (noop_index_ == Index(0) || index < noop_index_ || !catalog_current_ || is_outdated()) return;
   noop_index_ = Index(0);
   parts_.set_leading(true);
   parts_.participant.begin_leadership();
@@ -66,7 +67,11 @@ void Leadership::lose() {
 }
 
 bool Leadership::stays(NodeId node) const {
-  return parts_.peers == nullptr || parts_.peers->nodes().stays(node);
+  return parts_.peers == nullptr || parts_.peers->is_placed(node);
+}
+
+bool Leadership::is_outdated() const {
+  return parts_.peers != nullptr && predates(parts_.log.core(), parts_.peers->placement().settled);
 }
 
 void Leadership::set_preferred(NodeId node) {
@@ -75,11 +80,13 @@ void Leadership::set_preferred(NodeId node) {
   hurry();
 }
 
-// By default, Raft group g prefers voter g mod n, which spreads the leaders over the nodes.
+// By default, Raft group g prefers voter g mod n, which spreads the leaders over the nodes. During a move,
+// the leader stays until the preferred node is a voter.
 NodeId Leadership::preferred() const {
   const raft::Configuration& members = parts_.log.core().configuration();
   const bool chosen = members.is_voter(preferred_) && stays(preferred_);
-  if (chosen || members.voters.empty()) return preferred_;
+  const bool moving = parts_.peers != nullptr && parts_.peers->placement().moving();
+  if (chosen || moving || members.voters.empty()) return preferred_;
   return members.voters[parts_.context.options.id.value() % members.voters.size()];
 }
 
@@ -94,7 +101,8 @@ void Leadership::balance(Nanos now) {
   const auto found = std::find_if(peers.begin(), peers.end(), [&](const raft::Progress& peer) {
     return peer.node == wanted && peer.state == raft::ProgressState::replicate;
   });
-  const bool fit = wanted != options.node && stays(wanted) && found != peers.end() &&
+  const bool fit = wanted != options.node && stays(wanted) && core.configuration().is_voter(wanted) &&
+                   found != peers.end() &&
                    core.last_index() - found->match <= kEntriesBehindMax + found->inflight.count();
   // A node whose disk hangs still receives entries, but it cannot win the election that a handover starts.
   const bool stalled = fit && balance_at_ != 0 && now >= balance_at_ && found->match < balance_index_;
@@ -104,7 +112,7 @@ void Leadership::balance(Nanos now) {
   } else if (balance_at_ == 0 && !hurried_) {
     // Stagger the transfers of different Raft groups.
     balance_at_ =
-        now + std::max(options.rebalance_after, balance_pause_) + options.id.value() * (kSecond / 4);
+        now + std::max(options.rebalance_after, balance_pause_) + options.id.value() % 8 * (kSecond / 4);
     balance_index_ = core.commit_index();
   } else if (hurried_ ? now - found->last_contact < options.timeouts.election_timeout_min
                       : now >= balance_at_) {
@@ -131,7 +139,7 @@ void Leadership::evaluate_fitness(Nanos now) {
   // transfers leadership immediately.
   parts_.log.set_electable(((!full && catalog_current_) || needed) &&
                            parts_.membership->matches_configuration() && !parts_.snapshots.fetching() &&
-                           parts_.log.has_room_to_lead());
+                           parts_.log.has_room_to_lead() && !is_outdated());
   if (!full) {
     full_since_ = 0;
   } else if (full_since_ == 0) {

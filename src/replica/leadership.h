@@ -48,6 +48,8 @@ class Leadership {
 
  private:
   [[nodiscard]] bool stays(NodeId node) const;
+  // Returns true if the members have moved since this replica last took part (placement_rules.h).
+  [[nodiscard]] bool is_outdated() const;
 
   RaftGroupParts& parts_;
   Term noop_term_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "esc/replica/absent_replica.h"
 #include "members/incarnation_file.h"
 #include "members/quarantine.h"
 #include "paths.h"
@@ -15,6 +16,9 @@ Status used_before(const RaftGroupOptions& options) {
 
 // create_replica() puts only subdirectories into the replica's directory.
 Status check_unused(io::Files& files, const RaftGroupOptions& options) {
+  const auto absent = is_absent(files, options.data_directory);
+  if (!absent) return std::unexpected(absent.error());
+  if (*absent) return {};
   const auto entries = files.list(options.data_directory);
   if (!entries) return std::unexpected(entries.error());
   const auto quarantined = count_quarantined(files, options.data_directory);
@@ -41,10 +45,11 @@ Result<std::unique_ptr<wal::Log>> create_replica(io::Files& files, io::Disk& dis
   return log;
 }
 
-Status create_incarnation(io::Files& files, Prng& prng, const RaftGroupOptions& options) {
+Status create_incarnation(io::Files& files, Prng& prng, const RaftGroupOptions& options, bool may_bootstrap) {
   if (options.peers.empty()) return {};  // a single node has no incarnation
   std::vector<std::byte> contents;
-  encode_incarnation_file({.incarnation = draw_incarnation(prng), .pledged = {}}, contents);
+  encode_incarnation_file({.incarnation = draw_incarnation(prng), .pledged = {}, .lost = !may_bootstrap},
+                          contents);
   return io::write_file_atomically(files, incarnation_path(options.data_directory), contents);
 }
 

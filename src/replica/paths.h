@@ -8,6 +8,12 @@ namespace esc::replica {
 
 inline constexpr std::string_view kIncarnationFile = "incarnation";
 
+[[nodiscard]] inline std::string parent_path(const std::string& path) {
+  const std::size_t slash = path.find_last_of('/');
+  if (slash == std::string::npos) return ".";
+  return slash == 0 ? "/" : path.substr(0, slash);
+}
+
 [[nodiscard]] inline std::string incarnation_path(const std::string& directory) {
   return directory + "/" + std::string(kIncarnationFile);
 }

@@ -5,10 +5,12 @@
 #include "commands.h"
 #include "esc/replica/forced_reconfiguration.h"
 #include "members/incarnation_file.h"
+#include "members/placement_rules.h"
 #include "members/quarantine.h"
 #include "paths.h"
 #include "raft_group_parts.h"
 #include "recovery.h"
+#include "snapshot/snapshot_fetch.h"
 
 namespace esc::replica {
 namespace {
@@ -147,6 +149,25 @@ bool RaftGroup::stopped() const {
   return parts.segments.idle() && checkpointed;
 }
 
+void RaftGroup::begin_close() {
+  ESC_ASSERT(!core().is_leader() && parts_->peers != nullptr);
+  begin_shutdown();
+  parts_->partitions.fail_waiters(Errc::not_leader);
+}
+
+// Unlike the end of the process, this must also wait for reads and release what the replica holds in the
+// node.
+bool RaftGroup::try_close() {
+  RaftGroupParts& parts = *parts_;
+  const SnapshotFetch* const fetch = parts.snapshots.fetch();
+  if (parts.context.failed || !stopped() || parts.source->busy() || (fetch != nullptr && !fetch->quiet()) ||
+      !parts.partitions.idle())
+    return false;
+  if (parts.snapshots.throttle().holds_slot()) parts.snapshots.throttle().release(parts.context.now);
+  if (parts.context.options.recorder != nullptr) parts.events.end_all(*parts.context.options.recorder);
+  return true;
+}
+
 // --- proposals ---
 
 Errc RaftGroup::accepting() const {
@@ -245,6 +266,37 @@ bool RaftGroup::send_service(NodeId to, peer::Service service, ByteView payload)
 
 void RaftGroup::set_nodes(const NodeList& nodes) {
   if (parts_->peers != nullptr) parts_->peers->set_nodes(nodes);
+}
+
+void RaftGroup::set_placement(const Placement& placement) {
+  if (parts_->peers != nullptr) parts_->peers->set_placement(placement);
+}
+
+void RaftGroup::confirm_placement(Term term) {
+  if (parts_->admission != nullptr) parts_->admission->confirm_placement(term);
+}
+
+bool RaftGroup::awaits_placement() const {
+  return parts_->admission != nullptr && parts_->admission->awaits_placement();
+}
+
+bool RaftGroup::obsolete() const {
+  if (parts_->peers == nullptr || parts_->context.failed || core().is_leader()) return false;
+  const Placement& placement = parts_->peers->placement();
+  if (parts_->context.is_injected(InjectedBug::placement_alone_deletes))
+    return !placement.includes(core().node());
+  // The leader rejects a former member whose configuration has no member in common with its own. If the Raft
+  // group returns to this node, the replica must therefore begin again.
+  constexpr Nanos kLeftBehindAfter = 3 * kSecond;
+  const bool unwanted =
+      placement.includes(core().node())
+          ? core().last_index() > Index(0) && parts_->peers->leaderless_for() > kLeftBehindAfter
+          : !placement.moving();
+  return unwanted && is_dispensable(core(), incarnation(), placement.settled);
+}
+
+bool RaftGroup::abandoned() const {
+  return parts_->peers != nullptr && was_abandoned(core(), parts_->peers->placement().settled);
 }
 
 void RaftGroup::set_initial_voters(const raft::Configuration& members) {

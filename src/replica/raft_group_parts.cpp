@@ -97,6 +97,7 @@ void RaftGroupParts::on_configuration(const raft::ConfigurationEntry& entry) {
                        {"index", entry.index},
                        {"voters", std::string_view(voters).substr(voters.empty() ? 0 : 1)},
                        {"learners", std::string_view(learners).substr(learners.empty() ? 0 : 1)}});
+  if (peers != nullptr) peers->choose_dialed_peers();
   // Do this now, because an election could start before the event loop iteration ends.
   if (membership != nullptr && !membership->matches_configuration()) log.set_electable(false);
 }

@@ -63,7 +63,7 @@ Status Recovery::start_empty(std::unique_ptr<wal::Log> wal) {
   if (parts_.membership != nullptr) {
     context.logger.info("group_incarnation", {{"group", context.options.id},
                                               {"incarnation", parts_.membership->incarnation()},
-                                              {"why", "the Raft group was added"}});
+                                              {"why", "the Raft group was added or has moved to this node"}});
   }
   start_core({});
   context.recovering = false;

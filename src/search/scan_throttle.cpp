@@ -12,7 +12,7 @@ constexpr Nanos kRestMax = 500 * kMillisecond;  // caps the pause after a read t
 
 }  // namespace
 
-// The local WAL shows the activity of all producers, because every node replicates every partition.
+// The local WAL shows the activity of the producers that write to the replicas of this node.
 bool ScanThrottle::producers_are_active() {
   if (metrics_ == nullptr) return false;
   const Nanos now = std::chrono::steady_clock::now().time_since_epoch() / std::chrono::nanoseconds(1);

@@ -3,14 +3,12 @@
 #include <algorithm>
 
 #include "esc/broker/lifecycle.h"
-#include "esc/io/disk_report.h"
 #include "esc/replica/new_replica.h"
 
 namespace esc::shard {
 namespace {
 
 constexpr Nanos kCreateRetryInterval = 5 * kSecond;
-constexpr std::uint64_t kFreeBytesReserve = 256 * kMiB;
 constexpr std::uint64_t kIncarnationStream = 0x67726f77;
 
 }  // namespace
@@ -74,24 +72,11 @@ bool RaftGroupGrowth::begin(Nanos now) {
   placement_.extend(target_.groups, shard_.leader_share());
   wals_.resize(target_.groups);
   step_ = Step::create;
-  created_ = check_space();
+  created_ = shard_.group_manager().check_space(target_.groups - opened_);
   if (!created_) return true;
   pending_ = 1;
   shard_.run_on_side_thread(node_.control().file_thread, *this);
   return true;
-}
-
-// The new WALs must not take the last space from the Raft groups that serve clients.
-Status RaftGroupGrowth::check_space() const {
-  const io::DiskSpaces disks = io::report_disk(shard_.broker().context().env().disk).space;
-  const io::DiskSpace& disk = disks.log.total_bytes > 0 ? disks.log : disks.data;
-  const wal::Options& wal = shard_.options().group.wal;
-  const std::uint64_t each =
-      2 * std::min(wal.initial_segment_bytes, wal.segment_bytes) + wal.spares_min * wal.segment_bytes;
-  const std::uint64_t needed = (target_.groups - opened_) * each + kFreeBytesReserve;
-  if (disk.total_bytes == 0 || disk.free_bytes >= needed) return {};
-  return fail(Errc::no_space, "the added Raft groups need " + std::to_string(needed / kMiB) +
-                                  " MiB of free space in " + shard_.options().wal_directory);
 }
 
 // The number is saved only after the large files exist, because the next start could not do without them.
@@ -108,7 +93,8 @@ Status RaftGroupGrowth::create_files() {
   }
   Status status = node_.control().save_group_count(target_);
   for (RaftGroupId id(opened_); status && id.value() < target_.groups; ++id)
-    status = replica::create_incarnation(node_.files(), prng_, manager(id).options_of(id));
+    status =
+        replica::create_incarnation(node_.files(), prng_, manager(id).options_of(id), /*may_bootstrap=*/true);
   return status;
 }
 

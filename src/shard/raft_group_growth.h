@@ -36,7 +36,6 @@ class RaftGroupGrowth : private broker::SideCall {
 
   [[nodiscard]] bool begin(Nanos now);
   [[nodiscard]] bool stopping() const { return node_.control().stop.load(std::memory_order_relaxed); }
-  [[nodiscard]] Status check_space() const;
   [[nodiscard]] Status create_files();
   void on_files_failed(Nanos now);
   void send_to_cores(Step step);

@@ -3,7 +3,10 @@
 #include <sys/mman.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "esc/io/disk_report.h"
+#include "esc/replica/absent_replica.h"
 #include "esc/replica/new_replica.h"
 #include "esc/replica/raft_group_directory.h"
 
@@ -12,6 +15,7 @@ namespace {
 
 // A follower needs room for the largest message besides its reserve, wherever the ring's buffer ends.
 constexpr std::uint64_t kRingFramesMin = 4;
+constexpr std::uint64_t kFreeBytesReserve = 256 * kMiB;
 
 }  // namespace
 
@@ -37,13 +41,24 @@ RaftGroupManager::~RaftGroupManager() {
 }
 
 Status RaftGroupManager::recover(std::span<const RaftGroupId> ids) {
-  return add(ids,
-             [this](const replica::RaftGroupOptions& group) -> Result<std::unique_ptr<replica::RaftGroup>> {
-               if (Status status = env_.files.make_directories(group.wal.directory); !status)
-                 return std::unexpected(status.error());
-               return replica::RaftGroup::open(env_, log_, group, observer_, owner_,
-                                               [this] { loop_.poll(loop_.now() + kMillisecond); });
-             });
+  std::vector<RaftGroupId> present;
+  for (const RaftGroupId id : ids) {
+    const auto absent = replica::is_absent(env_.files, options_of(id).data_directory);
+    if (!absent) return std::unexpected(absent.error());
+    if (*absent)
+      quarantined_.add(replica::count_quarantined(env_.files, options_of(id).data_directory).value_or(0));
+    else
+      present.push_back(id);
+  }
+  Status recovered = add(
+      present, [this](const replica::RaftGroupOptions& group) -> Result<std::unique_ptr<replica::RaftGroup>> {
+        if (Status status = env_.files.make_directories(group.wal.directory); !status)
+          return std::unexpected(status.error());
+        return replica::RaftGroup::open(env_, log_, group, observer_, owner_,
+                                        [this] { loop_.poll(loop_.now() + kMillisecond); });
+      });
+  for (const auto& group : groups_) quarantined_.add(group->stats().quarantined);
+  return recovered;
 }
 
 Status RaftGroupManager::open_new(std::span<const RaftGroupId> ids,
@@ -52,6 +67,43 @@ Status RaftGroupManager::open_new(std::span<const RaftGroupId> ids,
     return replica::RaftGroup::open_new(env_, log_, group, observer_, owner_,
                                         std::move(wals[group.id.value()]));
   });
+}
+
+Status RaftGroupManager::open_moved(RaftGroupId id, std::unique_ptr<wal::Log> wal) {
+  return add({&id, 1}, [&](replica::RaftGroupOptions group) {
+    group.members = {};
+    return replica::RaftGroup::open_new(env_, log_, group, observer_, owner_, std::exchange(wal, nullptr));
+  });
+}
+
+replica::RaftGroup* RaftGroupManager::find(RaftGroupId id) const {
+  const auto found = std::ranges::find(groups_, id, &replica::RaftGroup::id);
+  return found == groups_.end() ? nullptr : found->get();
+}
+
+std::unique_ptr<replica::RaftGroup> RaftGroupManager::take(RaftGroupId id) {
+  const auto found = std::ranges::find(groups_, id, &replica::RaftGroup::id);
+  std::unique_ptr<replica::RaftGroup> group = std::move(*found);
+  groups_.erase(found);
+  return group;
+}
+
+void RaftGroupManager::destroy(std::unique_ptr<replica::RaftGroup> group) {
+  if (group->abandoned()) quarantined_.add(1);
+  free_rings_.push_back(group->options().ring_memory);
+  group.reset();
+}
+
+Status RaftGroupManager::check_space(std::uint32_t count) const {
+  const io::DiskSpaces disks = io::report_disk(env_.disk).space;
+  const io::DiskSpace& disk = disks.log.total_bytes > 0 ? disks.log : disks.data;
+  const wal::Options& wal = options_.group.wal;
+  const std::uint64_t each =
+      2 * std::min(wal.initial_segment_bytes, wal.segment_bytes) + wal.spares_min * wal.segment_bytes;
+  const std::uint64_t needed = count * each + kFreeBytesReserve;
+  if (disk.total_bytes == 0 || disk.free_bytes >= needed) return {};
+  return fail(Errc::no_space, "the added Raft groups need " + std::to_string(needed / kMiB) +
+                                  " MiB of free space in " + options_.wal_directory);
 }
 
 Result<std::unique_ptr<wal::Log>> RaftGroupManager::create_files(RaftGroupId id) const {
@@ -79,33 +131,33 @@ replica::RaftGroupOptions RaftGroupManager::options_of(RaftGroupId id) const {
 
 Status RaftGroupManager::add(std::span<const RaftGroupId> ids, const Open& open) {
   if (ids.empty()) return {};
-  const auto arena = map_rings(ids.size());
-  if (!arena) return std::unexpected(arena.error());
-  if (groups_.empty()) {
-    loop_.register_memory(*arena);  // it would delay the heartbeats of replicas that already run here
+  if (free_rings_.size() < ids.size()) {
+    if (Status status = map_rings(ids.size() - free_rings_.size()); !status) return status;
+  }
+  if (resources_ == nullptr) {
+    loop_.register_memory(arenas_.back());  // it would delay the heartbeats of replicas that already run here
     store::ResourceLimits limits;
     // The page cache does not absorb O_DIRECT appends, so they must overlap to keep the device busy.
     limits.append_bytes_max = std::max(limits.append_bytes_max, options_.group.store.direct_bytes_max);
     resources_ = store::Resources::create(loop_, &env_.files, limits);
   }
-  const std::size_t bytes = arena->size() / ids.size();
-  for (std::size_t i = 0; i < ids.size(); ++i) {
-    replica::RaftGroupOptions group = options_of(ids[i]);
+  for (const RaftGroupId id : ids) {
+    replica::RaftGroupOptions group = options_of(id);
     group.store.resources = resources_.get();
     group.datagram_path.metrics = &datagram_metrics_;
-    group.ring_memory = arena->subspan(i * bytes, bytes);
+    group.ring_memory = free_rings_.back();
+    free_rings_.pop_back();
     auto opened = open(group);
     if (!opened) return std::unexpected(std::move(opened.error()));
-    groups_.push_back(std::move(*opened));
-    quarantined_.add(groups_.back()->stats().quarantined);
-    on_open_(*groups_.back());
+    const auto place = std::ranges::upper_bound(groups_, id, {}, &replica::RaftGroup::id);
+    on_open_(**groups_.insert(place, std::move(*opened)));
   }
   return {};
 }
 
 // The replicas share frame_arena_bytes, but each needs space for its WAL frames in flight plus one. Rings in
 // use cannot shrink, so replicas that are added beside them exceed the setting until the next start.
-Result<ByteSpan> RaftGroupManager::map_rings(std::size_t count) {
+Status RaftGroupManager::map_rings(std::size_t count) {
   const std::uint64_t bytes =
       count * std::max(options_.frame_arena_bytes / (groups_.size() + count) / kBlockBytes * kBlockBytes,
                        std::max(std::uint64_t{options_.group.wal.depth} + 1, kRingFramesMin) *
@@ -117,7 +169,10 @@ Result<ByteSpan> RaftGroupManager::map_rings(std::size_t count) {
                     " bytes for frames: lower tuning.memory.frame_arena_bytes or free some memory");
   }
   ::madvise(memory, bytes, MADV_HUGEPAGE);
-  return arenas_.emplace_back(static_cast<std::byte*>(memory), bytes);
+  const ByteSpan arena = arenas_.emplace_back(static_cast<std::byte*>(memory), bytes);
+  for (std::size_t i = count; i-- > 0;)
+    free_rings_.push_back(arena.subspan(i * (bytes / count), bytes / count));
+  return {};
 }
 
 }  // namespace esc::shard

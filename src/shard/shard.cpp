@@ -9,6 +9,7 @@
 #include "esc/shard/side_thread.h"
 #include "peer_listener.h"
 #include "raft_group_growth.h"
+#include "replica_moves.h"
 
 namespace esc::shard {
 namespace {
@@ -38,7 +39,8 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, Node& node, obs::LogSo
       placement_(mesh_.cores()),
       broker_(env_of_clients(), log, metrics, options.broker, *this),
       groups_(options_, loop, env_, log, metrics, broker_, *this,
-              [this](replica::RaftGroup& group) { broker_.add_group(group); }) {
+              [this](replica::RaftGroup& group) { broker_.add_group(group); }),
+      moves_(std::make_unique<ReplicaMoves>(node, *this, log)) {
   outbox_.reserve(1024);
   placement_.extend(options.broker.groups, leader_share());
   route_groups();
@@ -70,7 +72,7 @@ void Shard::send(broker::Call& call) {
   }
 }
 
-void Shard::reply(broker::Call& call) {
+void Shard::send_reply(broker::Call& call) {
   if (call.origin == options_.core) {
     call.done(call, broker_);
   } else {
@@ -165,7 +167,6 @@ void Shard::open_peer_listener() {
     const RaftGroupId group = visit->hello.group;
     if (group == peer::kNodeLink && node_links_ != nullptr)
       return node_links_->accept(visit->hello, visit->socket);
-    // Raft group 0 sends the rejection if this node does not have the requested Raft group.
     const CoreId target = placement_.core_of(group.value() < growth_->opened() ? group : RaftGroupId(0));
     if (target == options_.core) return receive_peer(visit.release());
     post(target, {.kind = MessageKind::peer, .visit = visit.release()});
@@ -176,11 +177,11 @@ void Shard::open_peer_listener() {
 }
 
 void Shard::open_node_links() {
+  const auto deliver = [this](const peer::RpcCaller& sender, ByteView payload) {
+    broker_.on_service(sender.address.group, sender.address.node, sender.service, payload);
+  };
   node_links_ = std::make_unique<peer::NodeLinks>(
-      env_, log_, replica::shared_link_options(groups_.options_of(RaftGroupId(0))), options_.peers,
-      [this](const peer::RpcCaller& sender, ByteView payload) {
-        broker_.on_service(sender.address.group, sender.address.node, sender.service, payload);
-      },
+      env_, log_, replica::shared_link_options(groups_.options_of(RaftGroupId(0))), options_.peers, deliver,
       broker_.context().metrics().node_links);
   broker_.use_node_links(*node_links_);
 }
@@ -193,12 +194,12 @@ std::uint32_t Shard::run_node_links(Nanos now) {
   return node_links_->do_work(now);
 }
 
+// Raft group 0 sends the rejection if this node has no replica of the requested Raft group.
 void Shard::receive_peer(PeerHandoff* visit) {
+  replica::RaftGroup* target = groups_.find(visit->hello.group);
+  if (target == nullptr) target = groups_.find(RaftGroupId(0));
+  if (target == nullptr) return post(CoreId(0), {.kind = MessageKind::peer, .visit = visit});
   const std::unique_ptr<PeerHandoff> owned(visit);
-  replica::RaftGroup* target = groups().front().get();
-  for (const auto& group : groups()) {
-    if (group->id() == owned->hello.group) target = group.get();
-  }
   target->accept(owned->hello, owned->socket);
 }
 
@@ -279,6 +280,9 @@ bool Shard::start() {
     control_.fail(status.error().message);
     return false;
   }
+  for (const RaftGroupId id : placement_.groups_of(options_.core)) {
+    if (groups_.find(id) == nullptr) moves_->add_absent(id);
+  }
   control_.shards_recovered.fetch_add(1, std::memory_order_acq_rel);
   control_.wake_main();
   return true;
@@ -323,6 +327,7 @@ std::uint32_t Shard::turn(Nanos now) {
   if (phase_ == Phase::stopped) return work;
   work += broker_.do_work(now);
   work += let_groups_work(now);
+  if (phase_ != Phase::recovered) work += moves_->do_work(now);
   if (node_links_ != nullptr) work += run_node_links(now);
   if (peer_listener_ != nullptr) work += peer_listener_->do_work(now);
   if (options_.core == CoreId(0) && phase_ == Phase::serving) {
@@ -378,7 +383,7 @@ std::uint32_t Shard::advance_phase(Nanos now) {
       return 1;
     case Phase::draining:
       if (!broker::drained(broker_, now) && now < drain_deadline_) return 0;
-      if (growth_ != nullptr && growth_->busy()) return 0;
+      if (moves_->busy() || (growth_ != nullptr && growth_->busy())) return 0;
       broker_.close_all();
       control_.shards_drained.fetch_add(1, std::memory_order_acq_rel);
       phase_ = Phase::closing;

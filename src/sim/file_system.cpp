@@ -293,6 +293,17 @@ int FileSystem::remove(const std::string& path) {
   return 0;
 }
 
+// Like the creation of a directory, its removal is durable at once.
+int FileSystem::remove_directory(const std::string& path) {
+  std::vector<io::DirectoryEntry> entries;
+  if (const int error = list(path, entries); error != 0) return error;
+  if (!entries.empty()) return ENOTEMPTY;
+  std::erase_if(name_changes_, [&](const NameChange& change) { return change.directory == path; });
+  std::erase_if(stable_names_, [&](const auto& entry) { return parent_of(entry.first) == path; });
+  directories_.erase(path);
+  return 0;
+}
+
 bool FileSystem::exists(const std::string& path) const {
   return names_.contains(path) || directories_.contains(path);
 }

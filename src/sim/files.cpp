@@ -92,4 +92,10 @@ Status SimFiles::remove(const std::string& path) {
   return status(error, "cannot remove", path);
 }
 
+Status SimFiles::remove_directory(const std::string& path) {
+  int error = file_system_.fault_for(Kind::remove, path);
+  if (error == 0) error = file_system_.remove_directory(path);
+  return status(error, "cannot remove", path);
+}
+
 }  // namespace esc::sim

@@ -4,6 +4,7 @@
 #include "esc/wire/api/describe_cluster.h"
 #include "esc/wire/api/describe_nodes.h"
 #include "esc/wire/api/metadata.h"
+#include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/api/raise_groups.h"
 #include "esc/wire/api/upgrade.h"
@@ -22,6 +23,8 @@ ESC_WIRE_INSTANTIATE_CODEC(DescribeNodesRequest);
 ESC_WIRE_INSTANTIATE_CODEC(DescribeNodesResponse);
 ESC_WIRE_INSTANTIATE_CODEC(NodeStatusRequest);
 ESC_WIRE_INSTANTIATE_CODEC(NodeStatusResponse);
+ESC_WIRE_INSTANTIATE_CODEC(MoveReplicasRequest);
+ESC_WIRE_INSTANTIATE_CODEC(MoveReplicasResponse);
 ESC_WIRE_INSTANTIATE_CODEC(RaiseGroupsRequest);
 ESC_WIRE_INSTANTIATE_CODEC(RaiseGroupsResponse);
 ESC_WIRE_INSTANTIATE_CODEC(UpgradeRequest);

@@ -41,6 +41,7 @@
 #include "esc/wire/api/list_offsets.h"
 #include "esc/wire/api/list_partition_reassignments.h"
 #include "esc/wire/api/metadata.h"
+#include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/api/offset_commit.h"
 #include "esc/wire/api/offset_delete.h"
@@ -443,6 +444,7 @@ std::vector<Without> EachApi::of_cluster() {
   add(ApiKey::describe_clients, alter,
       plain<wire::DescribeClientsResponse>(wire::DescribeClientsRequest{}, 0));
   add(ApiKey::elect_leaders, alter, plain<wire::ElectLeadersResponse>(elect, 2));
+  add(ApiKey::move_replicas, alter, plain<wire::MoveReplicasResponse>(wire::MoveReplicasRequest{}, 0));
   add(ApiKey::raise_groups, alter, plain<wire::RaiseGroupsResponse>(wire::RaiseGroupsRequest{}, 0));
   add(ApiKey::update_features, alter, plain<wire::UpdateFeaturesResponse>(wire::UpdateFeaturesRequest{}, 1));
   add(ApiKey::create_acls, alter, [this] { return EachApi::create({}, kStranger); });

@@ -134,7 +134,7 @@ TEST(Reassignments, that_cannot_be_are_refused) {
        {Nodes{1}, Nodes{1, 2}, Nodes{1, 2, 2}, Nodes{1, 2, 4}, Nodes{1, 2, 3, 3}, Nodes{}}) {
     const Outcome rejected = reassign(world, "orders", 0, nodes);
     EXPECT_EQ(rejected.code, ErrorCode::invalid_replica_assignment);
-    EXPECT_NE(rejected.message.find("on all nodes"), std::string::npos);
+    EXPECT_NE(rejected.message.find("can only reorder the current replicas"), std::string::npos);
   }
   EXPECT_EQ(reassign(world, "orders", 9, Nodes{1, 2, 3}).code, ErrorCode::unknown_topic_or_partition);
   EXPECT_EQ(reassign(world, "orders", 0, std::nullopt).code, ErrorCode::no_reassignment_in_progress);

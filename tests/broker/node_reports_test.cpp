@@ -10,7 +10,10 @@ namespace {
 constexpr RaftGroupId kReported{1};
 
 catalog::NodeReport leads_in(std::uint64_t term, std::vector<NodeId> in_sync = {}) {
-  return {.led = {{.group = kReported, .term = Term(term), .in_sync = std::move(in_sync)}}};
+  return {.led = {{.group = kReported,
+                   .term = Term(term),
+                   .members = {{.node = NodeId(1)}},
+                   .in_sync = std::move(in_sync)}}};
 }
 
 KnownLeader known_leader(std::uint32_t node, std::uint64_t term) {
@@ -22,7 +25,7 @@ TEST(NodeReports, the_highest_term_wins_in_any_order) {
     NodeReports reports;
     reports.take(NodeId(newest), leads_in(8), 0);
     reports.take(NodeId(5 - newest), leads_in(7), 0);
-    EXPECT_EQ(reports.leaders(2), (std::vector{KnownLeader{}, known_leader(newest, 8)}));
+    EXPECT_EQ(reports.leaders(2, NodeId(1)), (std::vector{KnownLeader{}, known_leader(newest, 8)}));
   }
 }
 
@@ -30,7 +33,7 @@ TEST(NodeReports, a_new_report_replaces_the_previous_one) {
   NodeReports reports;
   reports.take(NodeId(2), leads_in(8), 0);
   reports.take(NodeId(2), {}, 0);
-  EXPECT_EQ(reports.leaders(2)[1], KnownLeader{});
+  EXPECT_EQ(reports.leaders(2, NodeId(1))[1], KnownLeader{});
 }
 
 TEST(NodeReports, new_measurements_do_not_change_the_leaders) {
@@ -47,7 +50,7 @@ TEST(NodeReports, new_measurements_do_not_change_the_leaders) {
 TEST(NodeReports, an_unknown_raft_group_is_ignored) {
   NodeReports reports;
   reports.take(NodeId(2), leads_in(8), 0);
-  EXPECT_EQ(reports.leaders(1), std::vector<KnownLeader>(1));
+  EXPECT_EQ(reports.leaders(1, NodeId(1)), std::vector<KnownLeader>(1));
 }
 
 TEST(NodeReports, a_report_expires_after_three_seconds_or_with_the_links) {

@@ -172,7 +172,7 @@ struct World final : replica::RaftGroupOwner, Router {
     if (call.target == CoreId(0)) return call.run(call, *broker);
     travelling.push_back({&call, call.run});
   }
-  void reply(Call& call) override {
+  void send_reply(Call& call) override {
     if (call.target == CoreId(0)) return call.done(call, *broker);
     travelling.push_back({&call, call.done});
   }

@@ -175,7 +175,7 @@ TEST(Catalog, who_shall_lead_is_as_chosen_last_and_comes_back_from_a_checkpoint)
   Index index(1);
   for (const std::size_t chosen : {1, 0, 0}) {
     const CatalogChange change = catalog.apply(++index, encode(command::SetLeaderPreference{orders[chosen]}));
-    EXPECT_TRUE(change.leader_preferences);
+    EXPECT_TRUE(change.replicas);
     EXPECT_FALSE(change.unknown);
   }
   EXPECT_EQ(catalog.leader_preferences(), orders);
@@ -437,7 +437,11 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
       {command::SetUserOfLevel4{{.name = "u", .origin = CredentialOrigin::separate, .groups = {"g"}}},
        CatalogBytes()(1, 13)("u")(1, 0)(1, 0)(4, 0)(4, 0)(1, 2)(4, 1)("g")},
       {command::SetLogouts{"u", {.generation = 3, .sessions = {7}}, 2},
-       CatalogBytes()(1, 14)("u")(4, 3)(4, 1)(8, 7)(8, 2)}};
+       CatalogBytes()(1, 14)("u")(4, 3)(4, 1)(8, 7)(8, 2)},
+      {command::BeginMove{RaftGroupId(2), {NodeId(5)}, {NodeId(1), NodeId(3)}, {NodeId(4)}},
+       CatalogBytes()(1, 15)(4, 2)(4, 1)(4, 5)(4, 2)(4, 1)(4, 3)(4, 1)(4, 4)},
+      {command::SettleMembers{RaftGroupId(2), Index(9), {Term(3), Index(40), {77}}, true},
+       CatalogBytes()(1, 16)(4, 2)(8, 9)(8, 3)(8, 40)(4, 1)(8, 77)(1, 1)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   for (const auto& [command, bytes] : commands) {
     EXPECT_EQ(encode(command), bytes.out) << command.index();

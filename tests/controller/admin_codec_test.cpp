@@ -13,7 +13,7 @@ namespace {
 using Operation = catalog::ConfigChange::Operation;
 
 // The number of admin request layouts added since feature level 3.
-constexpr std::size_t kOwnLayouts = 5;
+constexpr std::size_t kOwnLayouts = 6;
 
 // The layout that released nodes read and write: docs/formats/peer.md.
 struct Layout {
@@ -137,6 +137,10 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
   of_logout.number(std::uint8_t{12});
   of_logout.text("u");
   of_logout.number(std::int64_t{7});
+  std::vector<std::byte> move;
+  ByteWriter of_move(move);
+  of_move.number(std::uint8_t{14});
+  for (const std::uint32_t number : {2U, 3U, 5U, 4U, 1U}) of_move.number(number);
   std::vector<std::byte> groups;
   ByteWriter of_groups(groups);
   of_groups.number(std::uint8_t{13});
@@ -163,6 +167,7 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
                             .changes = {{.key = "k", .value = 1, .removed = true}}},
        quota},
       {catalog::EndSession{.user = "u", .session = 7}, logout},
+      {catalog::MoveReplicas{.group = RaftGroupId(2), .nodes = {NodeId(5), NodeId(4), NodeId(1)}}, move},
       {catalog::ChangeUser{.name = "u", .groups_removed = {"a"}, .groups_added = {"b"}}, groups}};
   ASSERT_EQ(admin_requests.size(), kOwnLayouts + 1) << "ChangeUser has two";
   for (const auto& [asked, bytes] : admin_requests) {

@@ -14,6 +14,7 @@ if get_option('fuzz')
     'in_sync_fuzz': 'broker',
     'json_fuzz': 'json',
     'lane_fuzz': 'peer',
+    'leader_call_fuzz': ['broker', 'sim'],
     'login_fuzz': 'auth',
     'node_report_fuzz': 'catalog',
     'peer_codec_fuzz': 'peer',

@@ -25,6 +25,9 @@ TEST(PosixFiles, lists_a_directory_sorted_by_name) {
   EXPECT_TRUE((*entries)[3].is_directory);
   EXPECT_TRUE(files.exists(directory / "sub/deeper/still").value());
   EXPECT_TRUE(files.make_directories(directory / "sub/deeper")) << "existing directories are fine";
+  EXPECT_FALSE(files.remove_directory(directory / "sub/deeper")) << "it is not empty";
+  EXPECT_TRUE(files.remove_directory(directory / "sub/deeper/still"));
+  EXPECT_FALSE(files.exists(directory / "sub/deeper/still").value());
 }
 
 TEST(PosixFiles, replaces_a_file_atomically_even_over_a_longer_leftover) {

@@ -52,6 +52,7 @@
 #include "esc/wire/api/list_partition_reassignments.h"
 #include "esc/wire/api/list_transactions.h"
 #include "esc/wire/api/metadata.h"
+#include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/api/offset_commit.h"
 #include "esc/wire/api/offset_delete.h"
@@ -115,12 +116,12 @@ void for_each_message(Visit&& visit) {
 template <class Visit>
 void for_each_own_message(Visit&& visit) {
   auto all = [&]<class... Message>() { (visit.template operator()<Message>(), ...); };
-  all.template
-  operator()<AlterNodesRequest, AlterNodesResponse, AlterUserRequest, AlterUserResponse,
-             DescribeClientsRequest, DescribeClientsResponse, DescribeNodesRequest, DescribeNodesResponse,
-             DescribeRefusalsRequest, DescribeRefusalsResponse, DescribeUsersRequest, DescribeUsersResponse,
-             GroupLagRequest, GroupLagResponse, NodeStatusRequest, NodeStatusResponse, RaiseGroupsRequest,
-             RaiseGroupsResponse, UpgradeRequest, UpgradeResponse>();
+  all.template operator()<AlterNodesRequest, AlterNodesResponse, AlterUserRequest, AlterUserResponse,
+                          DescribeClientsRequest, DescribeClientsResponse, DescribeNodesRequest,
+                          DescribeNodesResponse, DescribeRefusalsRequest, DescribeRefusalsResponse,
+                          DescribeUsersRequest, DescribeUsersResponse, GroupLagRequest, GroupLagResponse,
+                          NodeStatusRequest, NodeStatusResponse, RaiseGroupsRequest, RaiseGroupsResponse,
+                          MoveReplicasRequest, MoveReplicasResponse, UpgradeRequest, UpgradeResponse>();
 }
 
 }  // namespace esc::wire::test

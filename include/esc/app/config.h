@@ -460,10 +460,17 @@ struct TuneArguments {
   std::string root;  // empty for this machine
 };
 
+// The arguments of --force-sole-voter.
+struct ForcedStartArguments {
+  std::string cluster_id;             // confirms the command
+  std::vector<std::uint32_t> groups;  // the Raft groups to force; empty selects all
+  bool starts_empty = false;
+};
+
 struct CommandLine {
   Action action = Action::run;
-  bool json = false;              // --output json, for print_plan, doctor and tune
-  std::string confirmed_cluster;  // the cluster id that confirms force_sole_voter
+  bool json = false;  // --output json, for print_plan, doctor and tune
+  ForcedStartArguments forced;
   ConfigSources sources;
   TuneArguments tune;
 };

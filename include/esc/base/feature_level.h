@@ -60,6 +60,8 @@ inline constexpr std::array kFeatureLevelChanges = {
     FeatureLevelChange{FeatureLevel(4),
                        "consumers can fetch from a follower in their rack (node.rack, client.rack)"},
     FeatureLevelChange{FeatureLevel(4), "a node that copies a replica continues the copy after a restart"},
+    FeatureLevelChange{FeatureLevel(4),
+                       "the replicas of a Raft group can move between nodes (esctl cluster move)"},
 };
 
 }  // namespace esc

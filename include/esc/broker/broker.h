@@ -39,11 +39,13 @@ class Fetches;
 class FetchSessions;
 class GroupMetrics;
 class CatalogWaiters;
+class LagService;
 class LeaderHints;
 class LimitSurvey;
 class Authenticator;
 class MetadataReceiver;
 class NodeLiveness;
+class PlacementChecks;
 class ProduceQueue;
 class ProducerIds;
 class Quotas;
@@ -63,6 +65,11 @@ class Broker final : public replica::RaftGroupObserver {
 
   // --- called by the event loop of the core ----------------------------------------------------------
   void add_group(replica::RaftGroup& group);
+  // Stops passing work to a replica that has begun to close.
+  void remove_group(const replica::RaftGroup& group);
+  // Drops the state of a removed replica. Call it when the replica is destroyed, which must wait until
+  // Router::uses_replica() is false.
+  void forget_group(RaftGroupId id);
   void use_node_links(peer::NodeLinks& links);  // only on the controller's core
   void adopt(io::AcceptedSocket socket);        // takes over a client connection
   std::uint32_t do_work(Nanos now);
@@ -119,11 +126,11 @@ class Broker final : public replica::RaftGroupObserver {
   std::unique_ptr<Authenticator> authenticator_;
   std::unique_ptr<controller::CommittedCatalog> committed_catalog_;
   // The next five are null on other cores than the controller's.
+  std::unique_ptr<ReportExchange> report_exchange_;
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<CatalogFollower> catalog_follower_;
   std::unique_ptr<ControllerClient> controller_client_;
   std::unique_ptr<NodeLiveness> node_liveness_;
-  std::unique_ptr<ReportExchange> report_exchange_;
   std::unique_ptr<Coordinators> coordinators_;
   std::unique_ptr<Transactions> transactions_;
   std::unique_ptr<CatalogWaiters> catalog_waiters_;
@@ -142,6 +149,8 @@ class Broker final : public replica::RaftGroupObserver {
   std::unique_ptr<ProducePath> produce_path_;
   std::unique_ptr<Clients> clients_;
   std::unique_ptr<MetadataReceiver> metadata_receiver_;
+  std::unique_ptr<PlacementChecks> placement_checks_;
+  std::unique_ptr<LagService> lag_service_;
   std::unique_ptr<AuditTopic> audit_topic_;
   std::unique_ptr<LimitSurvey> limit_survey_;
 };

@@ -13,12 +13,15 @@
 // Only the router turns a Raft group id into a replica. A call that needs replicas has the method
 // `bool resolve(const Router&)`, which runs on the target core before the callback. If it returns false, the
 // router replies instead. It never forwards the call to another core, because that could reorder batches.
+// The method `each_replica(visit)` names the Raft groups of the replicas that it found. These replicas stay
+// alive until the reply, even if they are closed meanwhile.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "esc/base/ids.h"
@@ -34,6 +37,7 @@ namespace esc::broker {
 
 class Broker;
 class Gather;
+class Router;
 
 // The core that applies the catalog and runs the local replica of Raft group 0.
 inline constexpr CoreId kControllerCore{0};
@@ -70,6 +74,8 @@ struct Call {
   // The object on the origin core that counts the replies to a set of calls (see scatter.h), or null if this
   // call is not part of such a set.
   Gather* gather = nullptr;
+  // Ends the use of the replicas that the call has resolved. Null if it uses none.
+  void (*release)(Call&, Router& target) = nullptr;
 };
 
 // The `done` callback of a call that has no result.
@@ -138,7 +144,11 @@ class Router {
     return std::unique_ptr<T>(&object);
   }
 
-  virtual void reply(Call& call) = 0;  // must be called on the target core
+  // Must be called on the target core.
+  void reply(Call& call) {
+    if (call.release != nullptr) std::exchange(call.release, nullptr)(call, *this);
+    send_reply(call);
+  }
   // Returns the wall-clock time, derived from the clocks of all reachable nodes.
   [[nodiscard]] virtual WallMs time() const = 0;
   [[nodiscard]] virtual std::uint32_t cores() const = 0;
@@ -154,15 +164,24 @@ class Router {
   }
   // Returns null unless the replica is open on this core.
   [[nodiscard]] replica::RaftGroup* replica_of(RaftGroupId id) const {
-    return id.value() < replicas_.size() ? replicas_[id.value()] : nullptr;
+    return id.value() < replicas_.size() ? replicas_[id.value()].open : nullptr;
   }
   void add_replica(RaftGroupId id, replica::RaftGroup& group) {
     if (id.value() >= replicas_.size()) replicas_.resize(id.value() + 1);
-    replicas_[id.value()] = &group;
+    replicas_[id.value()].open = &group;
   }
+  void remove_replica(RaftGroupId id) { replicas_[id.value()].open = nullptr; }
+  // Returns true while a call that has resolved the replica awaits its reply.
+  [[nodiscard]] bool uses_replica(RaftGroupId id) const { return replicas_[id.value()].users > 0; }
 
  private:
+  struct LocalReplica {
+    replica::RaftGroup* open = nullptr;
+    std::uint32_t users = 0;
+  };
+
   virtual void send(Call& call) = 0;  // sets `origin`
+  virtual void send_reply(Call& call) = 0;
   virtual void send_to_side_thread(SideCall& call) = 0;
 
   template <auto callback, class C, class Base>
@@ -175,6 +194,10 @@ class Router {
     if constexpr (requires(const Router& router) { sent.resolve(router); }) {
       Router& router = component_of<Router>(target);
       if (!sent.resolve(router)) return router.reply(sent);
+      sent.each_replica([&router](RaftGroupId id) { ++router.replicas_[id.value()].users; });
+      base.release = [](Call& done, Router& self) {
+        static_cast<C&>(done).each_replica([&self](RaftGroupId id) { --self.replicas_[id.value()].users; });
+      };
     }
     with_component<run>(target, sent);
   }
@@ -186,7 +209,7 @@ class Router {
 
   IntrusiveList<RouterOwned> owned_;
   RaftGroupTable groups_;
-  std::vector<replica::RaftGroup*> replicas_;  // indexed by Raft group id
+  std::vector<LocalReplica> replicas_;  // indexed by Raft group id
 };
 
 // A call for the local replica of one Raft group. Send it to Router::core_of(group).
@@ -195,6 +218,7 @@ struct RaftGroupCall : Call {
     replica = router.replica_of(group);
     return replica != nullptr;
   }
+  void each_replica(const auto& visit) const { visit(group); }
 
   RaftGroupId group;
   // Only the target core may use the replica. In `done`, null means that `run` has not run.

@@ -63,7 +63,7 @@ class ClusterView {
   ClusterChange apply(Index index, ByteView command) {
     catalog::CatalogChange change = catalog_.apply(index, command);
     if (change.nodes) take_nodes();
-    if (change.leader_preferences) place_replicas();
+    if (change.replicas) place_replicas();
     remember_changes(change, index);
     // Changing a user does not change its ACLs, so they need not be indexed again.
     if (!change.users) changed_principals_.merge(change.principals);
@@ -194,9 +194,10 @@ class ClusterView {
   // Returns the nodes that have a replica, with the most preferred leader first (esc/catalog/placement.h). Do
   // not use nodes() as a replica list.
   [[nodiscard]] const std::vector<NodeId>& replicas(RaftGroupId id) const { return groups_[id].replicas; }
-  // Returns the preferred leader that an operator has set, or 0 if none is set.
+  // Returns the preferred leader of a Raft group that an operator has moved or reordered, or else 0.
   [[nodiscard]] NodeId chosen_leader(RaftGroupId id) const {
-    return catalog_.leader_preference(id) == nullptr ? NodeId(0) : replicas(id).front();
+    const bool chosen = catalog_.leader_preference(id) != nullptr || catalog_.placement(id) != nullptr;
+    return chosen ? replicas(id).front() : NodeId(0);
   }
 
   [[nodiscard]] const RaftGroupView& group(RaftGroupId id) const { return groups_[id]; }

@@ -54,7 +54,7 @@ class CoreContext {
 
   [[nodiscard]] ClusterView& cluster() { return cluster_; }
   [[nodiscard]] const ClusterView& cluster() const { return cluster_; }
-  // Returns the replication factor of new topics, which is that of Raft group 0.
+  // Returns the highest replication factor, which is that of Raft group 0.
   [[nodiscard]] std::size_t replication_factor() const {
     return cluster_.replicas(catalog::kCatalogGroup).size();
   }
@@ -82,6 +82,7 @@ class CoreContext {
   // Returns the Raft groups of this core, sorted by id.
   [[nodiscard]] const std::vector<replica::RaftGroup*>& local_groups() const { return local_groups_; }
   void add_group(replica::RaftGroup& group);
+  void remove_group(RaftGroupId id);
   // Must run on all cores before any core adds one of the new Raft groups.
   void raise_group_count(catalog::RaftGroupCount count);
 

@@ -2,7 +2,8 @@
 // cores, and those of which this node has no replica.
 //
 // A leader has two sources: the local replica, and the reports of the other nodes. The reports decide if the
-// local replica is missing, or knows no leader and has a lower term. The order of updates does not matter.
+// local replica is missing, or knows no leader and has a lower term or is not a member. The order of updates
+// does not matter.
 //
 // Threading: one instance per core. Other cores send updates as calls.
 #pragma once
@@ -22,6 +23,7 @@ struct KnownLeader {
   NodeId leader{};  // 0 if unknown
   Term term{};
   std::vector<NodeId> in_sync{};
+  bool omits_this_node = false;  // the leader reports members that do not include this node
   bool operator==(const KnownLeader&) const = default;
 };
 
@@ -37,7 +39,7 @@ struct RaftGroupView {
   // The in-sync replicas that the leader last reported, sorted by id. The list is empty if there is no leader
   // or its report has not arrived yet.
   std::vector<NodeId> in_sync;
-  std::optional<CoreId> core;  // the core of this node's replica, if there is one
+  std::optional<CoreId> core;  // the core that runs this node's replica whenever it has one
 };
 
 class RaftGroupTable {

@@ -81,6 +81,15 @@ struct RaiseRaftGroupCount {
   bool operator==(const RaiseRaftGroupCount&) const = default;
 };
 
+// Moves the replicas of a Raft group, or redirects its move. Needs feature level 4.
+struct MoveReplicas {
+  static constexpr bool kRepeatable = true;
+  RaftGroupId group{};
+  std::vector<NodeId> nodes{};  // as in Placement
+  bool operator==(const MoveReplicas&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.group, self.nodes); }
+};
+
 // The new value of a user's flag. `as_it_is` keeps the current value, which is `no` for a new user.
 enum class FlagChange : std::int8_t { as_it_is = -1, no = 0, yes = 1 };
 
@@ -163,9 +172,9 @@ struct AdminOutcome {
 };
 
 struct CatalogRequest {
-  using Asked =
-      std::variant<CreateTopic, DeleteTopic, AddPartitions, ConfigureTopic, ConfigureOwner, ChooseLeader,
-                   RaiseRaftGroupCount, ChangeUser, RemoveUser, ChangeAcls, ChangeQuota, EndSession>;
+  using Asked = std::variant<CreateTopic, DeleteTopic, AddPartitions, ConfigureTopic, ConfigureOwner,
+                             ChooseLeader, RaiseRaftGroupCount, ChangeUser, RemoveUser, ChangeAcls,
+                             ChangeQuota, EndSession, MoveReplicas>;
   Asked asked{};
   AdminOutcome outcome{};
   bool settled = false;  // the outcome is final, so the request must not be forwarded again

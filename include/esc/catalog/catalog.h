@@ -30,7 +30,7 @@ struct CatalogChange {
   std::vector<PartitionAssignment> removed_partitions;
   bool nodes = false;
   bool node_settings = false;
-  bool leader_preferences = false;
+  bool replicas = false;  // a placement or a leader preference
   bool users = false;
   std::set<std::string, std::less<>> principals{};  // principals whose ACLs or user account changed
   bool quotas = false;
@@ -60,6 +60,10 @@ class Catalog {
   }
   // Returns null unless an administrator has set the Raft group's leader preference.
   [[nodiscard]] const LeaderPreference* leader_preference(RaftGroupId group) const;
+  // Returns the placements of the Raft groups that have been moved. All others are on every node.
+  [[nodiscard]] const std::map<RaftGroupId, Placement>& placements() const { return placements_; }
+  // Returns null if the Raft group has never been moved.
+  [[nodiscard]] const Placement* placement(RaftGroupId group) const;
   [[nodiscard]] const RaftGroupCount& groups() const { return groups_; }
   [[nodiscard]] const std::map<std::string, User, std::less<>>& users() const { return users_; }
   // Returns null if the user does not exist.
@@ -96,6 +100,8 @@ class Catalog {
   CatalogChange apply_change(command::SetQuota command);
   CatalogChange apply_change(command::SetUserOfLevel4 command);
   CatalogChange apply_change(command::SetLogouts command);
+  CatalogChange apply_change(command::BeginMove command);
+  CatalogChange apply_change(command::SettleMembers command);
   // Returns the topic, or null if it was deleted.
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
@@ -106,6 +112,7 @@ class Catalog {
   NodeList nodes_;
   std::map<SettingsOwner, Settings> settings_;
   std::vector<LeaderPreference> leader_preferences_;
+  std::map<RaftGroupId, Placement> placements_;
   RaftGroupCount groups_;
   std::map<std::string, User, std::less<>> users_;
   std::map<std::string, Logouts, std::less<>> logouts_;

@@ -16,6 +16,7 @@
 #include "esc/auth/credential.h"
 #include "esc/base/ids.h"
 #include "esc/base/node_record.h"
+#include "esc/base/placement.h"
 #include "esc/base/topic_id.h"
 #include "esc/base/units.h"
 
@@ -215,6 +216,29 @@ struct SetLogouts {
   static void describe(auto& fields, auto& self) { fields(self.user, self.logouts, self.expired_before); }
 };
 
+// Begins or redirects the move of a Raft group, and removes its leader preference. Requires feature level 4.
+struct BeginMove {
+  RaftGroupId group;
+  std::vector<NodeId> nodes;  // these three fields are as in Placement
+  std::vector<NodeId> former;
+  std::vector<NodeId> holders;
+  static void describe(auto& fields, auto& self) {
+    fields(self.group, self.nodes, self.former, self.holders);
+  }
+};
+
+// Records the members under the placement of the index `since`, unless another placement has replaced it.
+// Requires feature level 4.
+struct SettleMembers {
+  RaftGroupId group;
+  Index since;
+  SettledMembers settled;
+  bool ends_move = false;
+  static void describe(auto& fields, auto& self) {
+    fields(self.group, self.since, self.settled, self.ends_move);
+  }
+};
+
 }  // namespace command
 
 // The first byte of an encoded command is the 1-based position of its type in this list. New commands must
@@ -223,7 +247,8 @@ using CatalogCommand =
     std::variant<command::CreateTopic, command::DeleteTopic, command::AddPartitions, command::SetOverrides,
                  command::SetNodes, command::SetLeaderPreference, command::SetSettings,
                  command::SetRaftGroupCount, command::SetUser, command::DeleteUser, command::ChangeAcls,
-                 command::SetQuota, command::SetUserOfLevel4, command::SetLogouts>;
+                 command::SetQuota, command::SetUserOfLevel4, command::SetLogouts, command::BeginMove,
+                 command::SettleMembers>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.

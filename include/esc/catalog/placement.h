@@ -1,4 +1,4 @@
-// Decides which nodes have a replica of each Raft group. At present, every node has a replica of all of them.
+// Decides which nodes have a replica of each Raft group. Without a Placement, every node has one.
 #pragma once
 
 #include <functional>
@@ -26,8 +26,14 @@ namespace esc::catalog {
                                                      const std::function<bool(RaftGroupId)>& had_leader);
 
 // Returns the nodes that have a replica of the Raft group, with the most preferred leader first. By default,
-// the preferred leaders are assigned to the Raft groups round-robin.
+// the preferred leaders are assigned to the Raft groups round-robin. As in Kafka, the list has both the new
+// and the former nodes during a move.
 [[nodiscard]] std::vector<NodeId> replicas_of(const Catalog& catalog, std::span<const NodeRecord> nodes,
                                               RaftGroupId group);
+// Returns the nodes that are to be the voters, sorted by id. They exclude those that are being
+// decommissioned.
+[[nodiscard]] std::vector<NodeId> placed_nodes(const Placement& placement, std::span<const NodeRecord> nodes);
+// Returns true if the node is to have a replica of the Raft group.
+[[nodiscard]] bool is_placed(const Catalog& catalog, RaftGroupId group, NodeId node);
 
 }  // namespace esc::catalog

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "esc/base/bug_injection.h"
+#include "esc/catalog/moves.h"
 #include "esc/catalog/validation.h"
 #include "esc/controller/injected_bug.h"
 #include "esc/io/env.h"
@@ -31,7 +32,8 @@ struct Host {
   std::function<bool()> shutting_down;
   // Returns true if this node has seen a leader of the Raft group since it started.
   std::function<bool(RaftGroupId)> had_leader;
-  // Calls `then` with true if any Raft group may still count the node as a member.
+  std::function<catalog::ClusterReports()> reports;
+  // Calls `then` with true if a Raft group that has never been moved may still count the node as a member.
   std::function<void(NodeId, std::function<void(bool)> then)> find_member;
   std::function<void(catalog::Limit, const std::string& subject)> count_rejection;
 };

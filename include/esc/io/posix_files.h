@@ -24,6 +24,7 @@ class PosixFiles final : public Files {
   [[nodiscard]] Status sync_directory(const std::string& path) override;
   [[nodiscard]] Status rename(const std::string& from, const std::string& to) override;
   [[nodiscard]] Status remove(const std::string& path) override;
+  [[nodiscard]] Status remove_directory(const std::string& path) override;
   [[nodiscard]] Result<bool> exists(const std::string& path) override;
 };
 

@@ -20,7 +20,7 @@ struct Series {
   Aggregation over_time;
   Aggregation over_nodes = Aggregation::sum;
 };
-// The cluster has these series and kLagSeries. Every node stores every partition, so disks are not summed.
+// The cluster has these series and kLagSeries. Disks are not summed, because they hold replicas.
 inline constexpr Series kNodeSeries[] = {{"events_per_second", Aggregation::mean},
                                          {"bytes_in_per_second", Aggregation::mean},
                                          {"bytes_out_per_second", Aggregation::mean},

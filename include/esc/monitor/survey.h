@@ -164,6 +164,8 @@ class Survey {
   // Measures the topics and returns their total number of partitions.
   [[nodiscard]] Task<Outcome<std::int64_t>> measure_topics();
   Task<void> measure_growth(std::map<async_client::PartitionRef, async_client::Size> sizes);
+  // Returns the nodes to ask so that every partition is covered.
+  [[nodiscard]] std::vector<async_client::Place> nodes_with_data() const;
   [[nodiscard]] Task<Outcome<void>> measure_bytes();
   Task<void> count_abort_markers();
 

@@ -175,6 +175,9 @@ class Links {
   // While `dialing` is false, this node opens no connections and accepts those of all peers. The default is
   // true.
   void set_dialing(bool dialing) { dialing_ = dialing; }
+  // Limits dialing to these peers, and lets the others dial this node. An empty list, the default, selects
+  // all.
+  void set_dialed_peers(std::vector<NodeId> nodes) { dialed_peers_ = std::move(nodes); }
   // Sets the nodes whose connections are rejected with Rejection::removed.
   void set_removed(std::vector<NodeId> nodes) { removed_ = std::move(nodes); }
 
@@ -229,6 +232,8 @@ class Links {
   // Returns an unused channel, or null if the limit on channels is reached.
   [[nodiscard]] Channel* take_channel();
   void dial(Peer& peer, Nanos now);
+  // Returns false if set_dialing() or set_dialed_peers() excludes the node.
+  [[nodiscard]] bool seeks(NodeId node) const;
   [[nodiscard]] bool wants_dial(const Peer& peer) const;
   // Returns true if the peer has a link, a connection waiting to become the link, or a dial in progress.
   [[nodiscard]] static bool connected(const Peer& peer);
@@ -284,6 +289,7 @@ class Links {
   obs::LogLimiter unknown_peer_limiter_;  // limits log messages about unknown nodes
   std::uint64_t nonces_made_ = 0;
   std::vector<NodeId> removed_;
+  std::vector<NodeId> dialed_peers_;
   bool dialing_ = true;
   bool shut_down_ = false;
   // True while peers_ contains removed peers that have not been freed yet.

@@ -33,6 +33,12 @@ inline constexpr std::uint16_t kServiceOffsetReadIndex = 84;
 inline constexpr std::uint16_t kServiceCoresRequest = 85;
 inline constexpr std::uint16_t kServiceCores = 86;
 inline constexpr std::uint16_t kServiceNodeReport = 87;
+inline constexpr std::uint16_t kServiceCatalogIndexRequest = 88;
+inline constexpr std::uint16_t kServiceCatalogIndex = 89;
+inline constexpr std::uint16_t kServiceLagRequest = 90;
+inline constexpr std::uint16_t kServiceLag = 91;
+inline constexpr std::uint16_t kServiceAbortRequest = 92;
+inline constexpr std::uint16_t kServiceAbort = 93;
 
 // Returns true if the message belongs to a pending call of Rpc, and false if it needs a handler.
 [[nodiscard]] constexpr bool is_response(std::uint16_t kind) {
@@ -44,6 +50,9 @@ inline constexpr std::uint16_t kServiceNodeReport = 87;
     case kServiceLeaseGiven:
     case kServiceAuditStored:
     case kServiceOffsetReadIndex:
+    case kServiceCatalogIndex:
+    case kServiceLag:
+    case kServiceAbort:
     case kServiceCores: return true;
     default: return false;
   }

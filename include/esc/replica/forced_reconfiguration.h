@@ -8,7 +8,9 @@
 // changes nothing.
 #pragma once
 
+#include <map>
 #include <string>
+#include <vector>
 
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
@@ -21,6 +23,9 @@ struct ReplicaLocation {
   std::string data_directory;  // the Raft group's directory
   wal::Options wal;            // the WAL options that the node uses (directory and identity)
   bool came_later = false;     // the Raft group was added after cluster bootstrap and may never have started
+  // The next two fields apply to a Raft group that has been moved.
+  Term settled_term{};        // the term of its settled members, which the new history must exceed
+  bool starts_empty = false;  // the operator wants an empty replica to begin a new history
 };
 
 struct ReconfigurationReport {
@@ -29,8 +34,7 @@ struct ReconfigurationReport {
   Index commit;         // the highest index known to be committed; the actual one may be higher
   std::string voters;   // the last voters known to this node, formatted as "1, 2, 3"
   bool wanted = false;  // forced reconfiguration was already requested
-  // True if the Raft group was added after bootstrap and has never started on this node. There is then
-  // nothing to reconfigure.
+  // True if the replica is empty, and its Raft group was added after bootstrap or is to start empty.
   bool blank = false;
 };
 
@@ -41,6 +45,13 @@ struct ReconfigurationReport {
 
 // Durably requests forced reconfiguration at the next start. The call is idempotent.
 [[nodiscard]] Status request_reconfiguration(io::Files& files, const ReplicaLocation& place);
+
+// The stored catalog of a replica of Raft group 0. The last commands may be uncommitted.
+struct StoredCatalog {
+  std::vector<std::byte> state;  // empty if there is no checkpoint
+  std::map<Index, std::vector<std::byte>> commands;
+};
+[[nodiscard]] Result<StoredCatalog> read_stored_catalog(io::Files& files, const ReplicaLocation& place);
 
 // Returns true if the next start will perform a forced reconfiguration.
 [[nodiscard]] bool reconfiguration_is_requested(io::Files& files, const std::string& data_directory);

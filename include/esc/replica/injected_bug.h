@@ -41,7 +41,10 @@ enum class InjectedBug : std::uint8_t {
   aborted_keys_compacted,          // treats aborted records as committed during compaction
   // keeps the transactional flag on compacted batches, so they may appear aborted
   survivors_stay_transactional,
-  aborted_ids_kept,  // deduplicates against the event ids of aborted transactions
+  aborted_ids_kept,         // deduplicates against the event ids of aborted transactions
+  voter_removed_first,      // removes the former voters of a move before their replacements can vote
+  placement_alone_deletes,  // deletes a replica that is not placed, although it may still be a voter
+  new_leader_does_not_ask,  // changes the members by a placement that may be outdated
 };
 
 }  // namespace esc::replica

@@ -19,6 +19,7 @@ namespace esc::replica {
                                                                const RaftGroupOptions& options);
 
 // Writes the incarnation file after create_replica(). From then on, the replica counts as in use.
-[[nodiscard]] Status create_incarnation(io::Files& files, Prng& prng, const RaftGroupOptions& options);
+[[nodiscard]] Status create_incarnation(io::Files& files, Prng& prng, const RaftGroupOptions& options,
+                                        bool may_bootstrap);
 
 }  // namespace esc::replica

@@ -20,6 +20,7 @@
 
 #include "esc/base/ids.h"
 #include "esc/base/node_record.h"
+#include "esc/base/placement.h"
 #include "esc/flight/timeline.h"
 #include "esc/io/env.h"
 #include "esc/obs/log.h"
@@ -146,6 +147,17 @@ class RaftGroup final {
   // Replaces the configured nodes with the node list replicated by Raft group 0. Updates the connections and,
   // on the leader, the Raft membership. An empty list has no effect.
   void set_nodes(const NodeList& nodes);
+  // Sets the nodes that are to have a replica. The leader changes the Raft membership to match them.
+  void set_placement(const Placement& placement);
+  // Reports that the placement and the node list are as new as the catalog was at some time during `term`.
+  // After the first call, a leader adds or removes no node without such a confirmation for its own term.
+  void confirm_placement(Term term);
+  // Returns true if a membership change waits for confirm_placement().
+  [[nodiscard]] bool awaits_placement() const;
+  // Returns true if the Raft group has moved and neither counts on this replica nor updates it.
+  [[nodiscard]] bool obsolete() const;
+  // Returns true if a forced reconfiguration has left this replica behind, so that its data must be kept.
+  [[nodiscard]] bool abandoned() const;
   // Sets the voters that bootstrap this Raft group if it is new. All of them must be up
   // (docs/decisions/0017).
   void set_initial_voters(const raft::Configuration& members);
@@ -228,6 +240,10 @@ class RaftGroup final {
   // finished.
   void begin_shutdown();
   [[nodiscard]] bool stopped() const;
+  // Shuts down a replica that is not the leader, while its core keeps running. Call do_work() until
+  // try_close() returns true, and then destroy the object.
+  void begin_close();
+  [[nodiscard]] bool try_close();
 
   [[nodiscard]] RaftGroupId id() const;
   // Returns true if this node is the leader and has applied the no-op of its term, so it may assign offsets.

@@ -48,7 +48,7 @@ struct NodeControl {
   SideThreadPool* handshake_thread = nullptr;
   // Runs the TLS handshakes with other nodes, so that these do not queue behind client handshakes.
   SideThreadPool* link_thread = nullptr;
-  // Creates the files of added Raft groups, and reads those of the flight recorder. It has one thread.
+  // Creates and deletes the files of replicas, and reads those of the flight recorder. It has one thread.
   SideThreadPool* file_thread = nullptr;
   // The eventfd on which the main thread sleeps, or -1 if there is none. Shards write to it to report state
   // changes.

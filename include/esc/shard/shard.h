@@ -39,6 +39,7 @@ class Node;
 struct PeerHandoff;
 class PeerListener;
 class RaftGroupGrowth;
+class ReplicaMoves;
 
 enum class MessageKind : std::uint8_t { run, reply, adopt, peer };
 
@@ -82,7 +83,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
     return groups_.all();
   }
 
-  // RaftGroupGrowth uses the following functions.
+  // RaftGroupGrowth and ReplicaMoves use the following functions.
   [[nodiscard]] RaftGroupManager& group_manager() { return groups_; }
   [[nodiscard]] const RaftGroupPlacement& placement() const { return placement_; }
   [[nodiscard]] LeaderShare leader_share() const;
@@ -95,7 +96,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
 
   // broker::Router
   void send(broker::Call& call) override;
-  void reply(broker::Call& call) override;
+  void send_reply(broker::Call& call) override;
   void send_to_side_thread(broker::SideCall& call) override;
   [[nodiscard]] WallMs time() const override { return control_.time(loop_.wall_ms(), loop_.now()); }
   [[nodiscard]] std::uint32_t cores() const override { return mesh_.cores(); }
@@ -150,6 +151,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   RaftGroupPlacement placement_;
   broker::Broker broker_;
   RaftGroupManager groups_;
+  std::unique_ptr<ReplicaMoves> moves_;
   std::unique_ptr<RaftGroupGrowth> growth_;      // set only on core 0
   std::unique_ptr<PeerListener> peer_listener_;  // set only on core 0 of a node that has peers
   std::unique_ptr<peer::NodeLinks> node_links_;  // likewise

@@ -89,6 +89,7 @@ class SimFiles final : public io::Files {
   Status sync_directory(const std::string& path) override;
   Status rename(const std::string& from, const std::string& to) override;
   Status remove(const std::string& path) override;
+  Status remove_directory(const std::string& path) override;
   Result<bool> exists(const std::string& path) override { return file_system_.exists(path); }
 
  private:

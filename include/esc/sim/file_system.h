@@ -103,6 +103,7 @@ class FileSystem {
   [[nodiscard]] int sync_directory(const std::string& path);
   [[nodiscard]] int rename(const std::string& from, const std::string& to);
   [[nodiscard]] int remove(const std::string& path);
+  [[nodiscard]] int remove_directory(const std::string& path);
   [[nodiscard]] bool exists(const std::string& path) const;
   [[nodiscard]] int list(const std::string& directory, std::vector<io::DirectoryEntry>& entries) const;
 

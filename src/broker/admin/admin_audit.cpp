@@ -116,6 +116,10 @@ class AdminAuditWriter {
   void operator()(const catalog::RaiseRaftGroupCount& admin_request) const {
     note("raise_groups", "", std::to_string(admin_request.groups));
   }
+  void operator()(const catalog::MoveReplicas& admin_request) const {
+    note("move_replicas", std::to_string(admin_request.group.value()),
+         admin_request.nodes.empty() ? "all" : audit_text(admin_request.nodes));
+  }
   void operator()(const catalog::ChangeUser& admin_request) const {
     note("change_user", admin_request.name, audit_text(admin_request));
   }

@@ -50,6 +50,10 @@ void commit_canaries(Router& router, CanaryOutcomes wanted, Nanos time_limit,
   call_every_core<CanaryCall, &Canaries::enqueue>(
       router, CanaryCall::Shared{std::move(wanted), time_limit},
       [next = std::move(then)](CanaryCall::Shared& shared, const auto&) {
+        for (CanaryOutcome& outcome : shared.outcomes) {  // no core has a replica of these Raft groups
+          if (outcome.wanted && !std::exchange(outcome.known, true))
+            outcome.code = wire::ErrorCode::not_leader_or_follower;
+        }
         next(std::move(shared.outcomes));
       });
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "../cluster/report_exchange.h"
 #include "../core/every_core.h"
 #include "../core/settings.h"
 
@@ -20,11 +21,12 @@ Limit limit_of(catalog::Limit limit) {
   ESC_UNREACHABLE("limit of the catalog");
 }
 
-// The local replicas suffice, because every node replicates every Raft group.
+// The local replicas suffice, because a Raft group that has never been moved is on every node.
 void find_member(Router& router, NodeId node, std::function<void(bool)> then) {
   const auto counts = [node](CoreContext& target) {
-    return std::ranges::any_of(target.local_groups(),
-                               [node](const replica::RaftGroup* group) { return group->may_count(node); });
+    return std::ranges::any_of(target.local_groups(), [&](const replica::RaftGroup* group) {
+      return target.cluster().catalog().placement(group->id()) == nullptr && group->may_count(node);
+    });
   };
   ask_every_core(router, counts, [next = std::move(then)](const auto& cores) {
     next(std::ranges::any_of(cores, [](const auto& core) { return core.answer; }));
@@ -33,7 +35,7 @@ void find_member(Router& router, NodeId node, std::function<void(bool)> then) {
 
 }  // namespace
 
-controller::Host controller_host(CoreContext& context, peer::Rpc& rpc) {
+controller::Host controller_host(CoreContext& context, peer::Rpc& rpc, const ReportExchange& reports) {
   const BrokerOptions& options = context.options();
   Router& router = context.router();
   return {.env = context.env(),
@@ -49,6 +51,7 @@ controller::Host controller_host(CoreContext& context, peer::Rpc& rpc) {
           .time = [&router] { return router.time(); },
           .shutting_down = [&context] { return context.shutting_down(); },
           .had_leader = [&router](RaftGroupId id) { return router.group_table().had_leader(id); },
+          .reports = [&reports] { return reports.cluster_reports(); },
           .find_member = std::bind_front(&find_member, std::ref(router)),
           .count_rejection =
               [&context](catalog::Limit limit, const std::string& subject) {

@@ -6,6 +6,9 @@
 
 namespace esc::broker {
 
-[[nodiscard]] controller::Host controller_host(CoreContext& context, peer::Rpc& rpc);
+class ReportExchange;
+
+[[nodiscard]] controller::Host controller_host(CoreContext& context, peer::Rpc& rpc,
+                                               const ReportExchange& reports);
 
 }  // namespace esc::broker

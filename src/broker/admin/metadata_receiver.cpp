@@ -83,6 +83,8 @@ void MetadataReceiver::notify_all_partitions() {
 }
 
 void MetadataReceiver::on_group_added(replica::RaftGroup& group) {
+  // The leader of Raft group 0 has the newest catalog. Other leaders need PlacementChecks.
+  if (group.id() != catalog::kCatalogGroup) group.confirm_placement(Term(0));
   // At startup, the catalog arrives after the Raft groups.
   if (reconciler_.version() > 0 && context_.options().injected_bug != InjectedBug::added_group_uninformed)
     notify_group(group, true);
@@ -100,10 +102,14 @@ void MetadataReceiver::notify_group(replica::RaftGroup& group, bool new_nodes) {
   if (new_nodes) group.set_nodes(cluster.catalog().nodes());
   group.set_copy_rate(context_.options().copy_bytes_per_second);
   group.set_preferred_leader(cluster.chosen_leader(group.id()));
-  // A Raft group added after bootstrap gets its voters only from a catalog recent enough to include it.
   const std::uint32_t id = group.id().value();
-  if (id >= context_.options().first_groups() && id < cluster.catalog().groups().groups)
+  if (const Placement* const placement = cluster.catalog().placement(group.id())) {
+    group.set_placement(*placement);
+    group.set_initial_voters({});  // the Raft group has a history
+  } else if (id >= context_.options().first_groups() && id < cluster.catalog().groups().groups) {
+    // A Raft group added after bootstrap gets its voters only from a catalog recent enough to include it.
     group.set_initial_voters(staying_nodes(cluster));
+  }
 }
 
 void MetadataReceiver::warn_if_leaving() {

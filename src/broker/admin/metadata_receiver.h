@@ -39,7 +39,7 @@ class MetadataReceiver {
   bool adopt_settings();
   void notify_partitions(const TopicView& view);
   void notify_all_partitions();
-  // Passes the node list and the preferred leader to each Raft group of this core.
+  // Passes the node list, the placement and the preferred leader to each Raft group of this core.
   void notify_groups();
   void notify_group(replica::RaftGroup& group, bool new_nodes);
   void warn_if_leaving();

@@ -16,6 +16,7 @@
 #include "esc/wire/api/describe_users.h"
 #include "esc/wire/api/list_config_resources.h"
 #include "esc/wire/api/list_partition_reassignments.h"
+#include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/api/raise_groups.h"
 #include "esc/wire/api/update_features.h"
@@ -123,6 +124,7 @@ constexpr std::array<ApiRules, wire::kApis.size()> kApiRules = {
             .needs_current_catalog = false),
     ESC_API(describe_clients, on_cluster<wire::DescribeClientsResponse>(kMayAlter),
             .needs_current_catalog = false),
+    ESC_API(move_replicas, on_cluster<wire::MoveReplicasResponse>(kMayAlter), .needs_current_catalog = false),
 };
 
 #undef ESC_API

@@ -1,5 +1,5 @@
 // Handles GroupLag, an escd extension that reports consumer lag. The coordinator's node has the committed
-// offsets and a replica of every partition, so it needs no other node.
+// offsets, and asks other nodes only about the partitions of Raft groups that have been moved.
 //
 //   request -> coordinator (offsets) -> request's core -> partitions' cores (LagSurvey) -> response
 #include "esc/wire/api/group_lag.h"
@@ -15,9 +15,6 @@
 
 namespace esc::broker {
 namespace {
-
-// Larger batches are not read, so their time lag is unknown.
-constexpr std::size_t kBatchBytesMax = 2 * 1024 * 1024;
 
 // The state of one request. It can outlive the connection.
 struct LagResponse final : LagSurvey, RouterOwned {
@@ -80,7 +77,8 @@ struct LagOffsetsCall final : CoordinatorCall {
     std::erase_if(state->items, [&](const LagItem& item) { return !access.shows_topic(item.topic); });
     state->code = answer.code;
     LagResponse& survey = broker.context().router().keep(std::move(state));
-    survey.measure(broker.context(), broker.request_manager().response_pool(), kBatchBytesMax);
+    survey.measure(broker.context(), broker.rpc(), broker.request_manager().response_pool(),
+                   kLagReadBytesMax);
   }
 };
 

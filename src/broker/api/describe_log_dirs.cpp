@@ -1,5 +1,5 @@
-// Handles DescribeLogDirs, which reports the disk usage of this node's partitions. Each Raft group appears as
-// one log directory, named by its location in the data directory.
+// Handles DescribeLogDirs, which reports the disk usage of this node's partitions. Each local replica appears
+// as one log directory, named by its location in the data directory.
 #include "esc/wire/api/describe_log_dirs.h"
 
 #include <algorithm>
@@ -82,6 +82,12 @@ void respond(Broker& broker, LogDirs& all) {
   for (std::size_t id = 0; id < results.size(); ++id) {
     results[id].log_dir = names[id];
     results[id].topics = topics[id];
+  }
+  const CoreContext& context = broker.context();
+  for (auto id = static_cast<std::uint32_t>(results.size()); id-- > 0;) {
+    const Placement* const placement = context.cluster().catalog().placement(RaftGroupId(id));
+    if (placement != nullptr && !placement->includes(context.options().node) && topics[id].empty())
+      results.erase(results.begin() + id);
   }
   // All directories are on the same file system.
   const io::DiskSpace disk = io::report_disk(broker.context().env().disk).space.data;

@@ -55,6 +55,7 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
 void collect_and_report(Broker& broker, Request& request, CanaryOutcomes canaries,
                         const SharedSections& sections);
 void describe_canaries(const CanaryOutcomes& canaries, std::span<StatusResponse::Group> groups);
+void describe_placements(CoreContext& context, Request& request, std::span<StatusResponse::Group> groups);
 void describe_topics(ClusterView& cluster, std::span<StatusResponse::Group> groups, StatusResponse& response);
 Pace measure(CoreContext& context);
 void describe_pace(const Pace& total, StatusResponse& response);
@@ -65,6 +66,7 @@ std::size_t describe_disks(const BrokerOptions& options, const io::DiskReport& d
 void describe_groups(Broker& broker, const StatusRoom& room);
 void describe_group(Broker& broker, const replica::RaftGroup& group, std::span<StatusResponse::Peer> room,
                     StatusResponse::Group& answer);
+void describe_election(CoreContext& context, RaftGroupId id, StatusResponse::Group& answer);
 void describe_members(const raft::Configuration& members, std::span<std::int32_t> room,
                       StatusResponse::Group& answer);
 void describe_links(const CoreContext& context, const replica::RaftGroup& group, std::span<std::int32_t> room,
@@ -177,6 +179,7 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
           std::ranges::transform(core.answer.waits, total.waits, total.waits.begin(), std::plus());
         }
         describe_canaries(canaries, room.groups);
+        describe_placements(broker.context(), request, room.groups);
         respond(broker, request, room.groups, total, *sections);
       });
 }
@@ -187,6 +190,26 @@ void describe_canaries(const CanaryOutcomes& canaries, std::span<StatusResponse:
     groups[id].canary_us = canaries[id].took / kMicrosecond;
     groups[id].canary_error = canaries[id].code;
     groups[id].canary_message = canaries[id].failure;
+  }
+}
+
+void describe_placements(CoreContext& context, Request& request, std::span<StatusResponse::Group> groups) {
+  const auto on_wire = [&request](const std::vector<NodeId>& nodes) {
+    const auto ids = request.memory.allocate<std::int32_t>(nodes.size());
+    if (ids.size() == nodes.size()) std::ranges::transform(nodes, ids.begin(), to_wire);
+    return ids;
+  };
+  for (const auto& [id, placement] : context.cluster().catalog().placements()) {
+    if (id.value() >= groups.size()) continue;
+    StatusResponse::Group& answer = groups[id.value()];
+    answer.placed_nodes = on_wire(placement.nodes);
+    answer.former_nodes = on_wire(placement.former);
+    answer.absent = answer.disk == StatusResponse::kDiskUnknown;  // no core has described it
+    if (!answer.absent) continue;
+    const RaftGroupView& view = context.cluster().group(id);
+    answer.term = static_cast<std::int64_t>(view.term.value());
+    answer.leader_id = to_wire(view.leader);
+    describe_election(context, id, answer);
   }
 }
 
@@ -312,8 +335,6 @@ void describe_groups(Broker& broker, const StatusRoom& room) {
 void describe_group(Broker& broker, const replica::RaftGroup& group, std::span<StatusResponse::Peer> room,
                     StatusResponse::Group& answer) {
   const raft::Core& core = group.core();
-  const RaftGroupView& view = broker.context().cluster().group(group.id());
-  const Nanos now = broker.context().env().clock.now();
   answer.role = static_cast<std::int8_t>(core.role());
   answer.serving = group.leading();
   answer.term = static_cast<std::int64_t>(core.term().value());
@@ -323,13 +344,22 @@ void describe_group(Broker& broker, const replica::RaftGroup& group, std::span<S
   answer.durable_index = number(core.durable_index());
   answer.applied_index = number(core.applied_index());
   answer.partitions = static_cast<std::int32_t>(group.partitions().size());
-  for (const replica::Partition* partition : group.partitions())
+  answer.stored_bytes = 0;
+  for (const replica::Partition* partition : group.partitions()) {
     answer.records += partition->high_watermark().value();
-  answer.elected_ms = view.last_leader == NodeId(0) ? -1 : (now - view.elected_at) / kMillisecond;
-  answer.previous_leader_id = to_wire(view.previous_leader);
-  answer.preferred_leader_id = to_wire(broker.context().cluster().replicas(group.id()).front());
+    answer.stored_bytes += static_cast<std::int64_t>(partition->stored_bytes());
+  }
+  describe_election(broker.context(), group.id(), answer);
   answer.disk = describe_disk(broker, group);
   if (core.is_leader()) describe_peers(broker, group, room, answer);
+}
+
+void describe_election(CoreContext& context, RaftGroupId id, StatusResponse::Group& answer) {
+  const RaftGroupView& view = context.cluster().group(id);
+  const Nanos now = context.env().clock.now();
+  answer.elected_ms = view.last_leader == NodeId(0) ? -1 : (now - view.elected_at) / kMillisecond;
+  answer.previous_leader_id = to_wire(view.previous_leader);
+  answer.preferred_leader_id = to_wire(view.replicas.front());
 }
 
 void describe_members(const raft::Configuration& members, std::span<std::int32_t> room,

@@ -1,9 +1,10 @@
-// Handles AlterPartitionReassignments and ListPartitionReassignments. Every node replicates every partition,
-// so a reassignment changes only the leader preference, with the first replica preferred. The change applies
-// to the partition's whole Raft group. No data moves, so a reassignment is never listed as in progress.
+// Handles AlterPartitionReassignments and ListPartitionReassignments. Only a whole Raft group can move, so a
+// reassignment changes only the leader preference, with the first replica preferred. The change applies to
+// the partition's whole Raft group. The list shows the partitions of every Raft group that is moving.
 #include "esc/wire/api/alter_partition_reassignments.h"
 
 #include <algorithm>
+#include <map>
 
 #include "../cluster/replica_lists.h"
 #include "../requests/respond.h"
@@ -15,13 +16,17 @@ namespace esc::broker {
 namespace {
 
 constexpr std::string_view kEveryNode =
-    "every partition is replicated on all nodes; list each node once, with the preferred leader first";
+    "a reassignment can only reorder the current replicas; list each of their nodes once, with the preferred "
+    "leader first. To move the partition with its whole Raft group, use esctl cluster move";
 
 constexpr std::string_view kOneLeader =
     "the request has a different replica order for another partition in the same Raft group; these "
     "partitions have the same leader";
 
 constexpr std::string_view kNothingMoves = "no reassignment is in progress";
+
+constexpr std::string_view kWholeGroupMoves =
+    "the partition is moving with its whole Raft group; to stop that, use esctl cluster move --cancel";
 
 constexpr std::int32_t kNoAdminRequest = -1;
 
@@ -49,6 +54,9 @@ struct AdminRequests {
     };
     const auto* const partition = ClusterView::partition(view, asked.partition_index);
     if (partition == nullptr) return reject(wire::ErrorCode::unknown_topic_or_partition, "no such partition");
+    const Placement* const placement = context.cluster().catalog().placement(partition->group);
+    if (!asked.replicas && placement != nullptr && placement->moving())
+      return reject(wire::ErrorCode::reassignment_in_progress, kWholeGroupMoves);
     if (!asked.replicas) return reject(wire::ErrorCode::no_reassignment_in_progress, kNothingMoves);
     if (!names_every_replica(context.cluster(), partition->group, *asked.replicas))
       return reject(wire::ErrorCode::invalid_replica_assignment, kEveryNode);
@@ -66,6 +74,26 @@ struct AdminRequests {
     return place;
   }
 };
+
+struct ListedMove {
+  std::vector<std::int32_t> replicas;
+  std::vector<std::int32_t> adding;
+  std::vector<std::int32_t> removing;
+};
+
+std::map<RaftGroupId, ListedMove> list_moves(const ClusterView& cluster) {
+  std::map<RaftGroupId, ListedMove> moves;
+  for (const auto& [group, placement] : cluster.catalog().placements()) {
+    if (!placement.moving() || group.value() >= cluster.group_count()) continue;
+    ListedMove& move = moves[group];
+    for (const NodeId node : cluster.replicas(group)) {
+      move.replicas.push_back(to_wire(node));
+      if (!placement.includes(node)) move.removing.push_back(to_wire(node));
+      if (std::ranges::count(placement.former, node) == 0) move.adding.push_back(to_wire(node));
+    }
+  }
+  return moves;
+}
 
 void respond_to_reassignments(Broker& broker, AdminCall& call);
 
@@ -105,8 +133,32 @@ void handle_alter_partition_reassignments(Broker& broker, Request& request) {
 }
 
 void handle_list_partition_reassignments(Broker& broker, Request& request) {
-  if (broker.request_manager().decode<wire::ListPartitionReassignmentsRequest>(request) == nullptr) return;
-  broker.request_manager().respond(request, wire::ListPartitionReassignmentsResponse{});
+  using Response = wire::ListPartitionReassignmentsResponse;
+  const auto* asked = broker.request_manager().decode<wire::ListPartitionReassignmentsRequest>(request);
+  if (asked == nullptr) return;
+  const ClusterView& cluster = broker.context().cluster();
+  const std::map<RaftGroupId, ListedMove> moves = list_moves(cluster);
+  std::map<std::string_view, std::vector<Response::Partition>> moving;
+  const auto add = [&](const TopicView* view, std::int32_t index) {
+    const auto* const partition = ClusterView::partition(view, index);
+    const auto move = partition == nullptr ? moves.end() : moves.find(partition->group);
+    if (move == moves.end()) return;
+    moving[view->topic->name].push_back(
+        {index, move->second.replicas, move->second.adding, move->second.removing});
+  };
+  if (asked->topics) {
+    for (const auto& topic : *asked->topics) {
+      const TopicView* const view = cluster.find(topic.name);
+      for (const std::int32_t index : topic.partition_indexes) add(view, index);
+    }
+  } else if (!moves.empty()) {
+    for (const auto& [name, view] : cluster.topics()) {
+      for (std::int32_t index = 0; index < std::ssize(view.topic->partitions); ++index) add(&view, index);
+    }
+  }
+  std::vector<Response::Topic> topics;
+  for (const auto& [name, partitions] : moving) topics.push_back({name, partitions});
+  broker.request_manager().respond(request, Response{.topics = topics});
 }
 
 namespace {

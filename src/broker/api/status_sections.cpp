@@ -38,7 +38,11 @@ std::int32_t allowed_sections(CoreContext& context, const Request& request) {
 
 std::map<std::string, std::int64_t> count_abort_markers(CoreContext& context) {
   std::map<std::string, std::int64_t> counts;
+  const bool only_led = std::ranges::any_of(context.cluster().catalog().placements(), [](const auto& entry) {
+    return entry.second.moving() || !entry.second.nodes.empty();
+  });
   for (const replica::RaftGroup* const group : context.local_groups()) {
+    if (only_led && !group->leading()) continue;
     for (const replica::Partition* partition : group->partitions()) {
       const auto& aborted = partition->memory().transactions.aborted;
       if (aborted.empty() || partition->deleted()) continue;

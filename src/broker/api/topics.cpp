@@ -65,6 +65,9 @@ void handle_create_topics(Broker& broker, Request& request) {
     }
     if (!topic.assignments.empty()) wanted.partitions = static_cast<std::int32_t>(topic.assignments.size());
     const bool for_canaries = makes_canaries(broker.context().cluster(), access, wanted);
+    // Only the Raft groups that are on every node can satisfy an assignment.
+    if (!topic.assignments.empty() && !broker.context().cluster().catalog().placements().empty())
+      wanted.replication_factor = static_cast<std::int16_t>(broker.context().replication_factor());
     catalog::CatalogRequest& admin_request = call->admin_requests.emplace_back(std::move(wanted));
     if (!topic.assignments.empty() && (topic.num_partitions != -1 || topic.replication_factor != -1))
       admin_request.reject(
@@ -74,7 +77,7 @@ void handle_create_topics(Broker& broker, Request& request) {
       if (names_every_replica(broker.context().cluster(), catalog::kCatalogGroup, assignment.broker_ids))
         continue;
       admin_request.reject(wire::ErrorCode::invalid_replica_assignment,
-                           "every partition is replicated on all " +
+                           "an assignment must have all " +
                                std::to_string(broker.context().replication_factor()) +
                                " nodes; list each node once, in any order");
     }
@@ -250,6 +253,17 @@ const CreatedConfigs& show_created(const Broker& broker, const catalog::TopicOve
   return created.answers;
 }
 
+// Returns the lowest replication factor among the topic's partitions.
+std::size_t fewest_replicas(const CoreContext& context, const TopicId& id) {
+  const ClusterView& cluster = context.cluster();
+  std::size_t fewest = context.replication_factor();
+  const TopicView* const view = cluster.find(id);
+  if (view == nullptr) return fewest;  // the request was only validated
+  for (const catalog::PartitionAssignment& partition : view->topic->partitions)
+    fewest = std::min(fewest, cluster.replicas(partition.group).size());
+  return fewest;
+}
+
 void respond_to_create_topics(Broker& broker, AdminCall& call) {
   const auto results = answers<wire::CreateTopicsResponse::Topic>(broker, call);
   if (results.data() == nullptr) return;
@@ -271,7 +285,7 @@ void respond_to_create_topics(Broker& broker, AdminCall& call) {
       continue;
     }
     results[i].num_partitions = outcome.partitions;
-    results[i].replication_factor = static_cast<std::int16_t>(broker.context().replication_factor());
+    results[i].replication_factor = static_cast<std::int16_t>(fewest_replicas(broker.context(), outcome.id));
     if (with_settings) results[i].configs = show_created(broker, admin_request.settings, shown);
   }
   wire::CreateTopicsResponse response;

@@ -1,12 +1,13 @@
 // Handles WriteTxnMarkers, which operators use to abort a transaction. Aborting in a single partition would
-// break atomicity, so the coordinator aborts the whole transaction. Any node can serve the request, because
-// it replicates the coordinator's Raft group and sees the result in that Raft log.
+// break atomicity, so the coordinator aborts the whole transaction. Any node can serve the request. It
+// sees the result in its replica of the coordinator's Raft group or, if that has been moved, asks the leader.
 #include "esc/wire/api/write_txn_markers.h"
 
 #include "../core/access.h"
 #include "../core/every_core.h"
 #include "../requests/respond.h"
-#include "../transactions/transactions.h"
+#include "../transactions/pending_abort.h"
+#include "esc/txn/coordinator.h"
 #include "handlers.h"
 
 namespace esc::broker {
@@ -15,41 +16,13 @@ namespace {
 constexpr Nanos kAbortTimeout = 5 * kSecond;
 constexpr Nanos kAbortLookEvery = 20 * kMillisecond;
 
-struct PendingAbort {
-  txn::Owner owner;
-  std::optional<wire::ErrorCode> outcome;
-  bool was_open = false;
-};
-
 struct AbortState {
   std::span<PendingAbort> pending_aborts;
   std::span<wire::WriteTxnMarkersResponse::Marker> markers;
   std::span<wire::WriteTxnMarkersResponse::Partition> partitions;  // storage shared by all markers
   Nanos next_look = 0;
+  Gather at_leaders{};
 };
-
-// Requests the abort or records its outcome, on the core of the coordinator's Raft group. As in Kafka, a
-// transaction that is not open counts as aborted.
-void advance_abort(Broker& broker, const replica::RaftGroup& group, PendingAbort& pending_abort) {
-  const RaftGroupId home = group.id();
-  if (pending_abort.outcome || !group.caught_up()) return;
-  const txn::Record* const record = broker.transactions().of(home).state().find(pending_abort.owner.producer);
-  if (record != nullptr && record->owner == pending_abort.owner && record->open()) {
-    pending_abort.was_open = true;
-    return broker.transactions().send(
-        {.kind = txn::Message::Kind::abort, .group = home, .writer = {pending_abort.owner, {}}});
-  }
-  if (record == nullptr) {
-    pending_abort.outcome =
-        pending_abort.was_open ? wire::ErrorCode::none : wire::ErrorCode::unknown_producer_id;
-  } else if (record->previous == pending_abort.owner && record->verdict == txn::Verdict::commit) {
-    pending_abort.outcome = wire::ErrorCode::invalid_txn_state;  // the producer committed first
-  } else {
-    const bool meant = record->owner == pending_abort.owner || record->previous == pending_abort.owner ||
-                       pending_abort.was_open;
-    pending_abort.outcome = meant ? wire::ErrorCode::none : wire::ErrorCode::invalid_producer_epoch;
-  }
-}
 
 void respond_to_aborts(Broker& broker, Request& request, const AbortState& state) {
   for (std::size_t m = 0, at = 0; m < state.markers.size(); ++m) {
@@ -63,6 +36,31 @@ void respond_to_aborts(Broker& broker, Request& request, const AbortState& state
   broker.request_manager().respond(request, response);
 }
 
+bool has_moved(const CoreContext& context, const PendingAbort& pending_abort) {
+  return context.cluster().catalog().placement(txn::coordinator_of(pending_abort.owner.producer)) != nullptr;
+}
+
+void end_abort_round(Broker& broker, Request& request) {
+  auto& state = *static_cast<AbortState*>(request.state);
+  io::Clock& clock = broker.context().env().clock;
+  const bool all =
+      std::ranges::all_of(state.pending_aborts, [](const auto& each) { return each.outcome.has_value(); });
+  if (all || clock.now() - request.started >= kAbortTimeout || broker.context().shutting_down())
+    return respond_to_aborts(broker, request, state);
+  state.next_look = clock.now() + kAbortLookEvery;
+  clock.arm(request.timer, state.next_look);
+}
+
+void ask_abort_leaders(Broker& broker, Request& request, AbortState& state) {
+  state.at_leaders.begin(&request, &resume_handler<&end_abort_round>);
+  for (PendingAbort& pending_abort : state.pending_aborts) {
+    if (pending_abort.outcome || !has_moved(broker.context(), pending_abort)) continue;
+    state.at_leaders.hold();
+    advance_abort_at_leader(broker.rpc(), pending_abort, [&state] { state.at_leaders.arrived(); });
+  }
+  state.at_leaders.sent();
+}
+
 void advance_aborts(io::Timer& timer) {
   auto& request = *static_cast<Request*>(timer.context);
   auto& state = *static_cast<AbortState*>(request.state);
@@ -74,21 +72,15 @@ void advance_aborts(io::Timer& timer) {
       [&state](Broker& target) {
         for (PendingAbort& pending_abort : state.pending_aborts) {
           const std::int64_t producer = pending_abort.owner.producer;
-          if (!has_coordinator(target.context().options(), producer)) continue;
+          if (!has_coordinator(target.context().options(), producer) ||
+              has_moved(target.context(), pending_abort))
+            continue;
           if (const replica::RaftGroup* const group =
                   target.context().router().replica_of(txn::coordinator_of(producer)))
-            advance_abort(target, *group, pending_abort);
+            advance_abort(target.transactions(), *group, pending_abort);
         }
       },
-      [&broker, &request, &state](auto&) {
-        io::Clock& clock = broker.context().env().clock;
-        const bool all = std::ranges::all_of(state.pending_aborts,
-                                             [](const auto& each) { return each.outcome.has_value(); });
-        if (all || clock.now() - request.started >= kAbortTimeout || broker.context().shutting_down())
-          return respond_to_aborts(broker, request, state);
-        state.next_look = clock.now() + kAbortLookEvery;
-        clock.arm(request.timer, state.next_look);
-      });
+      [&broker, &request, &state](auto&) { ask_abort_leaders(broker, request, state); });
 }
 
 std::optional<wire::ErrorCode> rejection_of_marker(const CoreContext& context,

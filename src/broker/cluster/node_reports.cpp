@@ -1,5 +1,6 @@
 #include "node_reports.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace esc::broker {
@@ -23,14 +24,18 @@ const catalog::NodeReport* NodeReports::of(NodeId node) const {
   return found == received_.end() ? nullptr : &found->second.report;
 }
 
-std::vector<KnownLeader> NodeReports::leaders(std::uint32_t groups) const {
+std::vector<KnownLeader> NodeReports::leaders(std::uint32_t groups, NodeId self) const {
   std::vector<KnownLeader> leaders(groups);
   for (const auto& [node, received] : received_) {
     for (const catalog::LedGroup& led : received.report.led) {
       if (led.group.value() >= groups) continue;  // the sender learned of an added Raft group first
       KnownLeader& known = leaders[led.group.value()];
-      if (led.term > known.term || injected_bug_ == InjectedBug::any_report_names_leader)
-        known = {.leader = node, .term = led.term, .in_sync = led.in_sync};
+      if (led.term <= known.term && injected_bug_ != InjectedBug::any_report_names_leader) continue;
+      const auto own = std::ranges::find(led.members, self, &catalog::ReportedMember::node);
+      known = {.leader = node,
+               .term = led.term,
+               .in_sync = led.in_sync,
+               .omits_this_node = own == led.members.end()};
     }
   }
   return leaders;

@@ -30,7 +30,7 @@ class NodeReports {
   [[nodiscard]] const catalog::NodeReport* of(NodeId node) const;
   // Returns the leader of each of the first `groups` Raft groups. If several nodes report that they lead a
   // Raft group, the highest term wins.
-  [[nodiscard]] std::vector<KnownLeader> leaders(std::uint32_t groups) const;
+  [[nodiscard]] std::vector<KnownLeader> leaders(std::uint32_t groups, NodeId self) const;
 
  private:
   struct Received {

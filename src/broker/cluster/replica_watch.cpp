@@ -62,7 +62,8 @@ bool ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos
   if (group.leading()) {
     seen_.push_back(context_.options().node);
     for (const raft::Progress& peer : group.core().peers()) {
-      if (peer.in_sync(now) && behind(group.id(), peer.node, now) <= kInSyncBehindMax)
+      if (group.core().configuration().is_voter(peer.node) && peer.in_sync(now) &&
+          behind(group.id(), peer.node, now) <= kInSyncBehindMax)
         seen_.push_back(peer.node);
     }
     std::ranges::sort(seen_);
@@ -81,6 +82,12 @@ bool ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos
     target.router().group_table().set_in_sync(id, nodes);
   });
   return true;
+}
+
+void ReplicaWatch::forget(RaftGroupId group) {
+  groups_[group.value()] = {};
+  notify_every_core(context_.router(),
+                    [group](CoreContext& target) { target.router().group_table().set_in_sync(group, {}); });
 }
 
 void ReplicaWatch::notify_members(const replica::RaftGroup& group) {

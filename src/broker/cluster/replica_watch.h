@@ -37,6 +37,8 @@ class ReplicaWatch {
   void on_in_sync(RaftGroupId group, NodeId from, std::uint64_t term, ByteView payload) {
     groups_[group.value()].heard.take(from, term, payload);
   }
+  // Resets the state of a replica that is closed.
+  void forget(RaftGroupId group);
   // Returns the time since the member was last caught up. A follower knows this only for itself and returns
   // nullopt for other members.
   [[nodiscard]] std::optional<Nanos> behind(RaftGroupId group, NodeId member, Nanos now) const;

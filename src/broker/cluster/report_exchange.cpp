@@ -36,7 +36,7 @@ void ReportExchange::publish_leaders() {
   context_.metrics().node_reports.set(static_cast<std::int64_t>(reports_.size()));
   const RaftGroupTable& table = context_.router().group_table();
   published_groups_ = table.size();
-  std::vector<KnownLeader> leaders = reports_.leaders(published_groups_);
+  std::vector<KnownLeader> leaders = reports_.leaders(published_groups_, context_.options().node);
   std::vector<std::pair<RaftGroupId, KnownLeader>> changed;
   for (RaftGroupId id(0); id.value() < leaders.size(); ++id) {
     KnownLeader& leader = leaders[id.value()];
@@ -63,6 +63,15 @@ void ReportExchange::send_reports(Nanos now) {
     if (payload.empty()) payload = catalog::encode_node_report(own_report());
     services_.rpc().notify({catalog::kCatalogGroup, node}, {.kind = peer::kServiceNodeReport}, payload);
   }
+}
+
+catalog::ClusterReports ReportExchange::cluster_reports() const {
+  catalog::ClusterReports all{{context_.options().node, own_report()}};
+  for (const NodeView& node : context_.cluster().nodes()) {
+    if (const catalog::NodeReport* const report = reports_.of(node.record.node))
+      all.emplace(node.record.node, *report);
+  }
+  return all;
 }
 
 catalog::NodeReport ReportExchange::own_report() const {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "../core/service_router.h"
+#include "esc/catalog/moves.h"
 #include "node_reports.h"
 
 namespace esc::broker {
@@ -39,6 +40,7 @@ class ReportExchange {
   void do_work(Nanos now);
 
   [[nodiscard]] const NodeReports& reports() const { return reports_; }
+  [[nodiscard]] catalog::ClusterReports cluster_reports() const;
 
  private:
   void publish_leaders();

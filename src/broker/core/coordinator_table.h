@@ -33,6 +33,7 @@ class CoordinatorTable {
     if (host == nullptr) host = create_(group);
     return *host;
   }
+  void erase(RaftGroupId group) { hosts_[group.value()].reset(); }
 
   // Returns NONE if the Raft group's coordinator on this core may serve requests, and otherwise the error for
   // clients.

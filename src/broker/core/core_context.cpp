@@ -44,8 +44,14 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
 
 void CoreContext::add_group(replica::RaftGroup& group) {
   router_.add_replica(group.id(), group);
-  local_groups_.push_back(&group);
+  local_groups_.insert(std::ranges::upper_bound(local_groups_, group.id(), {}, &replica::RaftGroup::id),
+                       &group);
   if (group.id() != catalog::kCatalogGroup) group.set_catalog_current(cluster_.current());
+}
+
+void CoreContext::remove_group(RaftGroupId id) {
+  router_.remove_replica(id);
+  std::erase_if(local_groups_, [id](const replica::RaftGroup* group) { return group->id() == id; });
 }
 
 void CoreContext::raise_group_count(catalog::RaftGroupCount count) {

@@ -24,7 +24,9 @@ void RaftGroupTable::set_reported(RaftGroupId id, const KnownLeader& reported, N
 // A replica notices a failed leader before that leader's report expires, so it wins in the same term. It also
 // wins while it has a leader, because only Raft can tell whether a higher term belongs to the same history.
 void RaftGroupTable::Entry::choose_leader(Nanos now) {
-  const KnownLeader& chosen = local.leader != NodeId(0) || local.term >= reported.term ? local : reported;
+  const bool is_behind =
+      local.term < reported.term || (local.term == reported.term && reported.omits_this_node);
+  const KnownLeader& chosen = local.leader == NodeId(0) && is_behind ? reported : local;
   if (chosen.leader != NodeId(0) && chosen.leader != leader) {
     previous_leader = std::exchange(last_leader, chosen.leader);
     elected_at = now;

@@ -106,6 +106,11 @@ struct Part : Call {
     }
     return has_items();
   }
+  void each_replica(const auto& visit) const {
+    for (const Item* item = first; item != nullptr; item = item->next) {
+      if (item->replica != nullptr) visit(item->group);
+    }
+  }
 
   Owner* owner = nullptr;  // the component that runs the part on the target core
   Item* first = nullptr;

@@ -107,6 +107,8 @@ class Coordinators {
   };
   [[nodiscard]] Totals totals();
 
+  // Drops the coordinator of a replica that is destroyed.
+  void forget(RaftGroupId group) { hosts_.erase(group); }
   std::uint32_t do_work(Nanos now);
   // Fails all waiting and future requests with NOT_COORDINATOR (16).
   void begin_shutdown();

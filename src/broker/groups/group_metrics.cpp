@@ -126,24 +126,24 @@ void GroupMetrics::RaftGroup::show_lags(CoreContext& context, const ReplicaWatch
   }
 }
 
-GroupMetrics::GroupMetrics(CoreContext& context, Coordinators& coordinators, const ReplicaWatch& replicas,
-                           BufferPool& room, obs::Scope& scope)
+GroupMetrics::GroupMetrics(CoreContext& context, peer::Rpc& rpc, Coordinators& coordinators,
+                           const ReplicaWatch& replicas, BufferPool& room, obs::Scope& scope)
     : context_(context),
       coordinators_(coordinators),
       replicas_(replicas),
       scope_(scope),
       members_(scope.gauge("esc_consumer_group_members",
                            "Members of the consumer groups that this node coordinates.")),
-      rebalances_(scope.counter("esc_consumer_group_rebalances_total",
-                                "Rebalances of the consumer groups that this node coordinates.")),
-      members_expired_(scope.counter("esc_consumer_group_members_expired_total",
-                                     "Members of consumer groups whose session timed out.")),
-      commits_(scope.counter("esc_offset_commits_total", "Offset commits written to the Raft log.")),
-      offsets_committed_(
-          scope.counter("esc_offsets_committed_total", "Partition offsets in offset commits.")),
+      rebalances_{scope.counter("esc_consumer_group_rebalances_total",
+                                "Rebalances of the consumer groups that this node coordinates.")},
+      members_expired_{scope.counter("esc_consumer_group_members_expired_total",
+                                     "Members of consumer groups whose session timed out.")},
+      commits_{scope.counter("esc_offset_commits_total", "Offset commits written to the Raft log.")},
+      offsets_committed_{
+          scope.counter("esc_offsets_committed_total", "Partition offsets in offset commits.")},
       compaction_(scope),
       event_ids_(scope),
-      lag_(context, coordinators, room, scope) {
+      lag_(context, rpc, coordinators, room, scope) {
   using enum coord::Phase;
   for (const coord::Phase phase : {empty, preparing, completing, stable, assigning, reconciling}) {
     groups_[static_cast<std::size_t>(phase)] =
@@ -158,11 +158,10 @@ void GroupMetrics::count_consumer_groups() {
     if (groups_[i] != nullptr) set(*groups_[i], now.groups.groups[i]);
   }
   set(members_, now.groups.members);
-  const coord::CoordinatorStats before = std::exchange(counted_, now.stats);
-  rebalances_.add(counted_.rebalances - before.rebalances);
-  members_expired_.add(counted_.members_expired - before.members_expired);
-  commits_.add(counted_.commits - before.commits);
-  offsets_committed_.add(counted_.offsets_committed - before.offsets_committed);
+  rebalances_.follow(now.stats.rebalances);
+  members_expired_.follow(now.stats.members_expired);
+  commits_.follow(now.stats.commits);
+  offsets_committed_.follow(now.stats.offsets_committed);
 }
 
 void GroupMetrics::count_raft_groups() {
@@ -181,6 +180,16 @@ void GroupMetrics::count_raft_groups() {
   }
   compaction_.follow(compaction);
   event_ids_.follow(ids);
+}
+
+void GroupMetrics::forget(RaftGroupId id) {
+  const auto found = raft_groups_.find(id);
+  if (found == raft_groups_.end()) return;
+  RaftGroup& shown = found->second;
+  for (obs::Gauge* const gauge : {&shown.leader, &shown.term, &shown.commit_index, &shown.wal_bytes,
+                                  &shown.disk_full, &shown.disk_hangs})
+    gauge->set_unknown();
+  for (const auto& [member, gauge] : shown.behind) gauge->set_unknown();
 }
 
 void GroupMetrics::do_work(Nanos now) {

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "esc/broker/core_context.h"
+#include "esc/coord/requests.h"
 #include "lag_metrics.h"
 
 namespace esc::broker {
@@ -18,14 +19,16 @@ class ReplicaWatch;
 class GroupMetrics {
  public:
   // `room` supplies the read buffers for measuring consumer lag (see LagSurvey).
-  GroupMetrics(CoreContext& context, Coordinators& coordinators, const ReplicaWatch& replicas,
+  GroupMetrics(CoreContext& context, peer::Rpc& rpc, Coordinators& coordinators, const ReplicaWatch& replicas,
                BufferPool& room, obs::Scope& scope);
   // Updates the metrics when they are due.
   void do_work(Nanos now);
+  // Stops exporting the gauges of a replica that is destroyed.
+  void forget(RaftGroupId id);
 
  private:
-  // Exports a sum over all partitions as a counter. The sum drops when a partition is deleted, but a counter
-  // must never decrease, so only increases of the sum are added.
+  // Exports a sum over all partitions as a counter. The sum drops when a partition or a replica is deleted,
+  // but a counter must never decrease, so only increases of the sum are added.
   struct Followed {
     obs::Counter& counter;
     std::uint64_t sum = 0;
@@ -76,11 +79,7 @@ class GroupMetrics {
   // The number of consumer groups in each phase (state). An element is null if that phase has no metric.
   std::array<obs::Gauge*, coord::kPhases> groups_{};
   obs::Gauge& members_;
-  obs::Counter& rebalances_;
-  obs::Counter& members_expired_;
-  obs::Counter& commits_;
-  obs::Counter& offsets_committed_;
-  coord::CoordinatorStats counted_;  // totals already added to the counters
+  Followed rebalances_, members_expired_, commits_, offsets_committed_;
   Compaction compaction_;
   EventIds event_ids_;
   std::map<RaftGroupId, RaftGroup> raft_groups_;

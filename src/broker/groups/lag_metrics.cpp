@@ -12,8 +12,10 @@ constexpr std::int64_t kMsPerSecond = 1000;
 
 }  // namespace
 
-LagMetrics::LagMetrics(CoreContext& context, Coordinators& coordinators, BufferPool& room, obs::Scope& scope)
+LagMetrics::LagMetrics(CoreContext& context, peer::Rpc& rpc, Coordinators& coordinators, BufferPool& room,
+                       obs::Scope& scope)
     : context_(context),
+      rpc_(rpc),
       coordinators_(coordinators),
       room_(room),
       scope_(scope),
@@ -29,7 +31,7 @@ void LagMetrics::do_work(Nanos now) {
   under_way_ = true;
   collect();
   if (items.empty()) return done();
-  measure(context_, room_, kLagBatchBytesMax);
+  measure(context_, rpc_, room_, kLagBatchBytesMax);
 }
 
 // Lists the partitions of the consumer groups that are coordinated here.

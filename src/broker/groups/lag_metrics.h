@@ -23,7 +23,8 @@ inline constexpr std::size_t kLagSeriesMax = 1000;
 
 class LagMetrics final : private LagSurvey {
  public:
-  LagMetrics(CoreContext& context, Coordinators& coordinators, BufferPool& room, obs::Scope& scope);
+  LagMetrics(CoreContext& context, peer::Rpc& rpc, Coordinators& coordinators, BufferPool& room,
+             obs::Scope& scope);
   void do_work(Nanos now);
 
  private:
@@ -41,6 +42,7 @@ class LagMetrics final : private LagSurvey {
   void done() override;
 
   CoreContext& context_;
+  peer::Rpc& rpc_;
   Coordinators& coordinators_;
   BufferPool& room_;
   obs::Scope& scope_;

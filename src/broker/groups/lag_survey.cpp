@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
+#include <utility>
 
 #include "../core/request_fields.h"
 #include "coordinators.h"
+#include "esc/base/fields.h"
 #include "esc/coord/assigned.h"
+#include "esc/peer/services.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::broker {
@@ -106,20 +110,67 @@ void LagSurvey::go_on(CorePart& part) {
   part.owner->router().reply(part);
 }
 
-void LagSurvey::measure(CoreContext& context, BufferPool& room, std::size_t batch_bytes_max) {
+void LagSurvey::measure(CoreContext& context, peer::Rpc& rpc, BufferPool& room, std::size_t batch_bytes_max) {
+  begin(room);
+  const ClusterView& cluster = context.cluster();
+  std::map<RaftGroupId, std::vector<LagItem*>> remote;
+  for (LagItem& item : items) {
+    if (!locate(cluster.find(item.topic), item.index, item) ||
+        cluster.catalog().placement(item.group) == nullptr)
+      continue;
+    item.code = wire::ErrorCode::leader_not_available;  // until the leader responds
+    std::vector<LagItem*>& asked = remote[item.group];
+    if (asked.size() == kLagPositionsMax) ask_leader(rpc, std::exchange(asked, {}), batch_bytes_max);
+    asked.push_back(&item);
+  }
+  for (auto& [group, asked] : remote) ask_leader(rpc, std::move(asked), batch_bytes_max);
+  send_to_cores(context, batch_bytes_max);
+}
+
+void LagSurvey::measure_locally(CoreContext& context, BufferPool& room, std::size_t batch_bytes_max) {
+  begin(room);
+  send_to_cores(context, batch_bytes_max);
+}
+
+void LagSurvey::begin(BufferPool& room) {
   room_ = &room;
-  for (LagItem& item : items) (void)locate(context.cluster().find(item.topic), item.index, item);
-  parts_ = std::vector<CorePart>(context.router().cores());
-  split<CorePart>(context.router(), items, parts_);
   gather_.begin(this, [](void* self) {
     auto& survey = *static_cast<LagSurvey*>(self);
     for (const CorePart& part : survey.parts_)
       if (!part.scratch.empty()) survey.room_->free(part.scratch);
     survey.done();
   });
+}
+
+void LagSurvey::send_to_cores(CoreContext& context, std::size_t batch_bytes_max) {
+  parts_ = std::vector<CorePart>(context.router().cores());
+  split<CorePart>(context.router(), items, parts_);
   for (CorePart& part : parts_)
-    if (part.has_items()) part.scratch = room.allocate(batch_bytes_max);
+    if (part.has_items()) part.scratch = room_->allocate(batch_bytes_max);
   gather_.send_parts<&LagSurvey::run_part>(context.router(), parts_, &CorePart::has_items);
+}
+
+void LagSurvey::ask_leader(peer::Rpc& rpc, std::vector<LagItem*> asked, std::size_t batch_bytes_max) {
+  constexpr peer::RpcMethod kMeasureLag{
+      .kind = peer::kServiceLagRequest, .timeout = 3 * kSecond, .resend_after = kSecond};
+  LagRequest request{.batch_bytes_max = static_cast<std::uint32_t>(batch_bytes_max)};
+  for (const LagItem* const item : asked)
+    request.positions.push_back({item->partition, item->committed.offset});
+  std::vector<std::byte> payload;
+  ByteWriter writer(payload);
+  write_fields(writer, request);
+  gather_.hold();
+  const peer::RpcAddress leader{.group = asked.front()->group};
+  rpc.call(leader, kMeasureLag, std::move(payload),
+           [this, waiting = std::move(asked)](std::optional<peer::RpcResponse> response) {
+             ByteReader reader(response ? response->payload : ByteView());
+             const auto results = read_fields<LagResults>(reader);
+             if (!reader.failed() && results.size() == waiting.size()) {
+               for (std::size_t i = 0; i < results.size(); ++i)
+                 std::tie(waiting[i]->code, static_cast<MeasuredLag&>(*waiting[i])) = results[i];
+             }
+             gather_.arrived();
+           });
 }
 
 }  // namespace esc::broker

@@ -1,5 +1,6 @@
-// Measures consumer lag by querying the cores that own the partitions. Every node has a replica of every
-// partition, so no other node is involved. A follower's end offset is at most one heartbeat old.
+// Measures consumer lag by querying the cores that own the partitions. A follower's end offset is at most one
+// heartbeat old. The leader measures the partitions of a Raft group that has been moved (lag_service.h),
+// because this node may lack the replica or may still be copying it.
 //
 // The time lag is the current time minus the timestamp of the batch with the first unconsumed record.
 //
@@ -15,25 +16,24 @@
 #include "esc/broker/buffer_pool.h"
 #include "esc/broker/core_context.h"
 #include "esc/coord/state.h"
+#include "esc/peer/rpc.h"
 #include "esc/replica/partition_reader.h"
 #include "esc/wire/error_code.h"
+#include "lag_messages.h"
 
 namespace esc::broker {
 
+// Larger batches are never read, so their time lag is unknown.
+inline constexpr std::size_t kLagReadBytesMax = 2 * kMiB;
+
 // One partition of a consumer group, with its measured lag.
-struct LagItem : PartitionItem {
+struct LagItem : PartitionItem, MeasuredLag {
   std::string topic;
   std::int32_t index = 0;
   // If the consumer group has committed no offset for the partition, the offset is -1 and the lag counts from
   // the log start offset.
   coord::CommittedOffset committed;
-  // The results. A value of -1 means unknown.
-  Offset log_start{-1};
-  Offset log_end{-1};
-  std::int64_t lag_events = -1;
-  std::int64_t lag_ms = -1;
-  std::int64_t blocking_producer = -1;  // as in wire::GroupLagResponse
-  LagItem* next = nullptr;              // next item for the same core
+  LagItem* next = nullptr;  // next item for the same core
 };
 
 // Returns an item for each partition that has a committed offset or is assigned to a member, sorted by topic
@@ -50,7 +50,9 @@ class LagSurvey {
   // Fills in the results in `items` and then calls done(), possibly before returning. Measuring the time lag
   // requires reading the batch with the first unconsumed record. If that batch is larger than
   // `batch_bytes_max`, the item's time lag stays unknown.
-  void measure(CoreContext& context, BufferPool& room, std::size_t batch_bytes_max);
+  void measure(CoreContext& context, peer::Rpc& rpc, BufferPool& room, std::size_t batch_bytes_max);
+  // Works like measure(), for items whose partition and Raft group are set and are local.
+  void measure_locally(CoreContext& context, BufferPool& room, std::size_t batch_bytes_max);
   std::vector<LagItem> items;
 
  private:
@@ -62,6 +64,10 @@ class LagSurvey {
   };
 
   virtual void done() = 0;  // Called when all items are measured. The implementation may delete this object.
+  void begin(BufferPool& room);
+  // Starts the measurements of the items without an error.
+  void send_to_cores(CoreContext& context, std::size_t batch_bytes_max);
+  void ask_leader(peer::Rpc& rpc, std::vector<LagItem*> asked, std::size_t batch_bytes_max);
   static void run_part(CoreContext& owner, CorePart& part);
   static void go_on(CorePart& part);
   // Measures one item. Returns false if it has started an asynchronous file read.

@@ -32,7 +32,8 @@ wire::ErrorCode to_error_code(Errc code) {
 template <class F>
 std::uint32_t count_replicas(const replica::RaftGroup& group, F&& counts) {
   std::uint32_t replicas = 1;  // the leader itself
-  for (const raft::Progress& peer : group.core().peers()) replicas += counts(peer) ? 1 : 0;
+  for (const raft::Progress& peer : group.core().peers())
+    replicas += group.core().configuration().is_voter(peer.node) && counts(peer) ? 1 : 0;
   return replicas;
 }
 

@@ -32,6 +32,14 @@ class TransactionMetrics {
     aborted_.add(shown.counted.aborted - before.aborted);
     timed_out_.add(shown.counted.timed_out - before.timed_out);
   }
+  // Stops exporting the gauges of a Raft group until the next show().
+  void hide(RaftGroupId group) {
+    const auto found = groups_.find(group);
+    if (found == groups_.end()) return;
+    Shown& shown = found->second;
+    for (obs::Gauge* const gauge : {&shown.open, &shown.oldest, &shown.ids}) gauge->set_unknown();
+    shown.counted = {};
+  }
 
  private:
   struct Shown {

@@ -40,6 +40,11 @@ class Transactions {
   [[nodiscard]] txn::Coordinator& of(RaftGroupId group) { return hosts_[group].coordinator(); }
   [[nodiscard]] wire::ErrorCode check(RaftGroupId group) { return hosts_.check(group); }
   void begin(TransactionCall& call);
+  // Drops the coordinator of a replica that is destroyed.
+  void forget(RaftGroupId group) {
+    hosts_.erase(group);
+    metrics_.hide(group);
+  }
 
   // Sends the message to the leader of its destination Raft group, which may belong to any core.
   void send(const txn::Message& message);

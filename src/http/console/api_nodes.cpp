@@ -43,7 +43,8 @@ Json data_cores_json(const wire::NodeStatusResponse& status, const monitor::Load
         {"connections", json::or_null(core.connections)}};
     json["raft_groups"] = Json::array();
     for (const auto& group : status.groups) {
-      if (static_cast<std::size_t>(group.core >= 0 ? group.core : group.group_id % status.cores) == i)
+      if (!group.absent &&
+          static_cast<std::size_t>(group.core >= 0 ? group.core : group.group_id % status.cores) == i)
         json["raft_groups"].push_back(raft_group_json(group, status.node_id));
     }
     list.push_back(std::move(json));

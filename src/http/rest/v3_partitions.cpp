@@ -5,6 +5,7 @@
 #include "../handlers.h"
 #include "esc/async_client/read.h"
 #include "esc/wire/api/describe_topic_partitions.h"
+#include "esc/wire/api/list_partition_reassignments.h"
 #include "v3.h"
 
 namespace esc::http {
@@ -45,6 +46,21 @@ Json replica_json(const Call& call, std::string_view topic, const auto& partitio
   return json;
 }
 
+Json reassignment_json(const Call& call, std::string_view topic,
+                       const wire::ListPartitionReassignmentsResponse::Partition& partition) {
+  const auto place = v3::Resource::partition(call, topic, partition.partition_index);
+  Json json =
+      v3::Resource{place.url + "/reassignment", place.name + "/reassignment"}.begin("KafkaReassignment");
+  json["cluster_id"] = call.parts[0];
+  json["topic_name"] = topic;
+  json["partition_id"] = partition.partition_index;
+  json["adding_replicas"] = std::vector(partition.adding_replicas.begin(), partition.adding_replicas.end());
+  json["removing_replicas"] =
+      std::vector(partition.removing_replicas.begin(), partition.removing_replicas.end());
+  json["replicas"] = place.related("replicas");
+  return json;
+}
+
 struct FoundPartition {
   Metadata metadata;  // owns the memory that `partition` points to
   const Partition* partition;
@@ -62,6 +78,26 @@ Task<Outcome<FoundPartition>> find_partition(Call& call) {
     co_return reject(404, 40402, "topic " + call.parts[1] + " has no partition " + call.parts[2]);
   const Partition* const partition = &*found;
   co_return FoundPartition{std::move(*metadata), partition};
+}
+
+// Returns the partitions that are moving, of all topics if `topic_name` is empty.
+Task<Outcome<Json>> find_reassignments(Call& call, std::string topic_name) {
+  using Response = wire::ListPartitionReassignmentsResponse;
+  const wire::ListPartitionReassignmentsRequest request;
+  const auto code_of = [](const Response& response) { return response.error_code; };
+  const auto reply = co_await call.kafka.ask<Response>(async_client::Place::any_node(), request, code_of);
+  if (!reply) co_return std::unexpected(reply.error());
+  Json data = Json::array();
+  // Like the list of topics, this list omits what the user may not see.
+  const wire::ErrorCode code = reply->message.error_code;
+  if (code == wire::ErrorCode::cluster_authorization_failed) co_return data;
+  if (code != wire::ErrorCode::none) co_return std::unexpected(async_client::error_of(code, "the cluster"));
+  for (const auto& topic : reply->message.topics) {
+    if (!topic_name.empty() && topic.name != topic_name) continue;
+    for (const auto& partition : topic.partitions)
+      data.push_back(reassignment_json(call, topic.name, partition));
+  }
+  co_return data;
 }
 
 }  // namespace
@@ -121,7 +157,7 @@ Task<HandlerResult> v3_replica(Call& call) {
   co_return reject(404, 40403, "broker " + call.parts[3] + " has no replica of this partition");
 }
 
-// The list is paginated, because a cluster may have 100,000 partitions and every broker replicates all of
+// The list is paginated, because a cluster may have 100,000 partitions and a broker may replicate all of
 // them. page_token names the first partition of the page.
 Task<HandlerResult> v3_broker_replicas(Call& call) {
   const auto node = index_of(call.parts[1], "broker");
@@ -164,18 +200,26 @@ Task<HandlerResult> v3_broker_replicas(Call& call) {
   }
 }
 
-// The list is always empty, because every node has a replica of every partition.
 Task<HandlerResult> v3_reassignments(Call& call) {
-  co_return v3::list(call, "KafkaReassignmentList", Json::array());
+  auto data = co_await find_reassignments(call, std::string());
+  if (!data) co_return std::unexpected(data.error());
+  co_return v3::list(call, "KafkaReassignmentList", std::move(*data));
 }
 
 Task<HandlerResult> v3_topic_reassignments(Call& call) {
   const auto metadata = co_await call.kafka.metadata_of(call.parts[1]);
   if (!metadata) co_return std::unexpected(metadata.error());
-  co_return co_await v3_reassignments(call);
+  auto data = co_await find_reassignments(call, call.parts[1]);
+  if (!data) co_return std::unexpected(data.error());
+  co_return v3::list(call, "KafkaReassignmentList", std::move(*data));
 }
 
 Task<HandlerResult> v3_reassignment(Call& call) {
+  const auto data = co_await find_reassignments(call, call.parts[1]);
+  if (!data) co_return std::unexpected(data.error());
+  for (const Json& each : *data) {
+    if (each["partition_id"].dump() == call.parts[2]) co_return json_response(each);
+  }
   co_return reject(404, 40403,
                    "partition " + call.parts[2] + " of topic " + call.parts[1] + " is not being reassigned");
 }

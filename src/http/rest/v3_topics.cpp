@@ -96,7 +96,7 @@ Task<HandlerResult> v3_create_topic(Call& call) {
   if (const auto given = fields.any("replicas_assignments"); given && !given->members().empty())
     fields.reject_field(
         "replicas_assignments",
-        "is not supported, because every node has a replica of every partition: use partitions_count");
+        "is not supported, because a partition is on all nodes of its Raft group: use partitions_count");
   if (const auto read = fields.check(); !read) co_return std::unexpected(read.error());
   const auto created = co_await async_client::create_topic(call.kafka, wanted);
   if (!created) co_return std::unexpected(created.error());

@@ -89,9 +89,15 @@ bool Checkpointer::deferred(Nanos now) const {
          parts_.log.bytes_written() - log_bytes_ < bytes_max;
 }
 
+bool Checkpointer::blocks_members(Index through) const {
+  const raft::ConfigurationLog& configurations = parts_.log.core().configurations();
+  return configurations.full() && configurations.next_after(Index(0)) <= through;
+}
+
 bool Checkpointer::due(Nanos now) {
   if (held_ || parts_.snapshots.holds_state()) return false;
   if (!idle() || now < retry_at_ || parts_.context.recovering || target() < covered_) return false;
+  if (blocks_members(target()) && !parts_.context.shutting_down && now - last_ >= kDeletedAfter) return true;
   if (target() == covered_ && !files_changed_) return false;
   if (parts_.context.shutting_down)
     return (!parts_.ring.has_queued() || parts_.log.disk_is_short()) && parts_.log.wal().in_flight() == 0 &&
@@ -343,7 +349,7 @@ std::uint32_t Checkpointer::release_some() {
 // Returns the index up to which the WAL may be recycled. A cluster node keeps one extra checkpoint interval
 // for lagging followers. The leader keeps all that they need, up to `retain_bytes`.
 Index Checkpointer::releasable() const {
-  if (parts_.peers == nullptr || parts_.log.disk_is_short()) return covered_;
+  if (parts_.peers == nullptr || parts_.log.disk_is_short() || blocks_members(covered_)) return covered_;
   const raft::Core& core = parts_.log.core();
   Index released = covered_before_;
   if (core.is_leader() && parts_.log.wal().live_bytes() < parts_.context.options.retain_bytes) {

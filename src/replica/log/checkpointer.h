@@ -73,6 +73,9 @@ class Checkpointer {
   // Returns the index that a checkpoint would cover if it began now.
   [[nodiscard]] Index target();
   [[nodiscard]] bool due(Nanos now);
+  // Returns true if no further configuration fits in the Raft log, and releasing the entries up to `through`
+  // would make room.
+  [[nodiscard]] bool blocks_members(Index through) const;
   [[nodiscard]] bool deferred(Nanos now) const;
   void begin(Nanos now);
   void list_partitions();

@@ -28,42 +28,87 @@ std::uint32_t Admission::do_work(Nanos now) {
   if (core.configurations().current_index() > core.commit_index() || core.configurations().full()) return 0;
   // A new member must not receive entries from before a forced reconfiguration.
   if (core.log().snapshot_index() < membership_->void_before()) return 0;
-  if (dismiss(now)) return 1;
+  // A later leader must know from the feature level that there may be a placement.
+  if (peers_->placement().since != Index(0) && group_.context.level < kLevelOfPlacements) return 0;
+  if (dismiss(now) || remove_unplaced(now)) return 1;
   for (const peer::PeerAddress& peer : group_.context.options.peers) {
-    if (peer.node != group_.context.options.node && peers_->nodes().stays(peer.node) &&
-        evaluate(peer.node, now))
+    if (peer.node != group_.context.options.node && peers_->is_placed(peer.node) && evaluate(peer.node, now))
       return 1;
   }
   return 0;
 }
 
+bool Admission::awaits_placement() const {
+  const Term term = group_.log.core().term();
+  return group_.leading && unconfirmed_term_ == term && confirmed_term_ != term;
+}
+
+bool Admission::may_change_members() {
+  const Term term = group_.log.core().term();
+  if (confirmed_term_.value_or(term) == term || group_.context.level < kLevelOfPlacements ||
+      group_.context.is_injected(InjectedBug::new_leader_does_not_ask))
+    return true;
+  unconfirmed_term_ = term;
+  return false;
+}
+
 bool Admission::dismiss(Nanos now) {
-  const NodeId self = group_.context.options.node;
-  if (!peers_->nodes().stays(self)) return yield_leadership(now);
-  const raft::Configuration& members = group_.log.core().configuration();
-  for (const raft::MemberIncarnation& member : members.incarnations) {
-    if (peers_->nodes().stays(member.node)) continue;
-    if (members.is_voter(member.node) && !majority_without(member.node, now)) {
-      group_.context.logger.log_limited(
-          wait_limiter_, obs::LogLevel::warn, "member_waits",
-          {{"group", group_.context.options.id},
-           {"node", member.node},
-           {"cause", "the node cannot be decommissioned until a majority of the other voters responds"},
-           {"fix", "start the other nodes"}});
-      return false;
-    }
-    return propose({raft::ChangeKind::remove, member.node, {}}, "the node is being decommissioned",
-                   "the node is no longer a member");
+  if (!peers_->nodes().stays(group_.context.options.node))
+    return yield_leadership("this node is being decommissioned", now);
+  for (const raft::MemberIncarnation& member : group_.log.core().configuration().incarnations) {
+    if (!peers_->nodes().stays(member.node))
+      return remove(member.node, "the node is being decommissioned", now);
   }
   return false;
 }
 
-bool Admission::yield_leadership(Nanos now) {
+bool Admission::remove_unplaced(Nanos now) {
+  constexpr std::string_view kMoved = "the Raft group is moving to other nodes";
+  const Placement& placement = peers_->placement();
+  const raft::Configuration& members = group_.log.core().configuration();
+  bool replacement_ready = false;
+  for (const NodeId learner : members.learners) {
+    if (!placement.includes(learner)) return remove(learner, kMoved, now);
+    replacement_ready = replacement_ready || (caught_up(learner) && responds(learner, now));
+  }
+  // A voter that is down goes first, and the leader goes last.
+  const NodeId self = group_.context.options.node;
+  NodeId next;
+  for (const NodeId voter : members.voters) {
+    if (!placement.includes(voter) && (next == NodeId(0) || next == self || !responds(voter, now)))
+      next = voter;
+  }
+  if (next == NodeId(0)) return false;
+  // Promoting first would make the majority larger while that voter cannot be part of it.
+  const bool before_promotion = replacement_ready && !responds(next, now);
+  if (members.voters.size() + (before_promotion ? 1 : 0) <= placement.nodes.size() &&
+      !group_.context.is_injected(InjectedBug::voter_removed_first))
+    return false;
+  // A live copy stays while a placed voter is down.
+  const auto is_down = [&](NodeId voter) { return placement.includes(voter) && !responds(voter, now); };
+  if (responds(next, now) && std::ranges::any_of(members.voters, is_down)) return false;
+  if (next != self) return remove(next, kMoved, now);
+  return may_change_members() && yield_leadership(kMoved, now);
+}
+
+bool Admission::remove(NodeId node, std::string_view cause, Nanos now) {
+  if (group_.log.core().configuration().is_voter(node) && !majority_without(node, now)) {
+    group_.context.logger.log_limited(
+        wait_limiter_, obs::LogLevel::warn, "member_waits",
+        {{"group", group_.context.options.id},
+         {"node", node},
+         {"cause", "the node cannot be removed until a majority of the other voters responds"},
+         {"fix", "start the other nodes"}});
+    return false;
+  }
+  return propose({raft::ChangeKind::remove, node, {}}, cause, "the node is no longer a member");
+}
+
+bool Admission::yield_leadership(std::string_view why, Nanos now) {
   if (now < yield_leadership_at_) return false;
   yield_leadership_at_ = now + kHandOverAgainAfter;
-  group_.context.logger.info("leadership_offered", {{"group", group_.context.options.id},
-                                                    {"to", NodeId(0)},
-                                                    {"why", "this node is being decommissioned"}});
+  group_.context.logger.info("leadership_offered",
+                             {{"group", group_.context.options.id}, {"to", NodeId(0)}, {"why", why}});
   group_.log.transfer_leadership(NodeId(0));
   return true;
 }
@@ -91,7 +136,7 @@ bool Admission::evaluate(NodeId node, Nanos now) {
   if (members.incarnation_of(node) != seen && !may_be_taken_in(node)) return false;
   if (!members.contains(node)) {
     return propose({raft::ChangeKind::add_learner, node, seen},
-                   "the node belongs to the cluster but not yet to this Raft group",
+                   "the node is to have a replica but is not yet a member of this Raft group",
                    "the node catches up, then becomes a voter");
   }
   if (members.incarnation_of(node) != seen) {
@@ -138,6 +183,9 @@ bool Admission::may_be_taken_in(NodeId node) {
 
 bool Admission::propose(const raft::ConfigurationChange& change, std::string_view cause,
                         std::string_view next) {
+  // The repair of a member does not depend on Raft group 0.
+  const bool repairs = change.kind == raft::ChangeKind::replace || change.kind == raft::ChangeKind::promote;
+  if (!repairs && !may_change_members()) return false;
   const auto index = group_.log.change_members(change);
   if (!index) return false;
   constexpr std::string_view kNames[] = {"add_learner", "promote", "remove", "replace"};
@@ -154,21 +202,23 @@ bool Admission::propose(const raft::ConfigurationChange& change, std::string_vie
 
 // Returns true if a majority of the voters other than `node` is reachable, counting this node.
 bool Admission::majority_without(NodeId node, Nanos now) const {
-  const raft::Core& core = group_.log.core();
-  const raft::Configuration& members = core.configuration();
   std::size_t remaining = 0;
   std::size_t alive = 0;
-  for (const NodeId voter : members.voters) {
+  for (const NodeId voter : group_.log.core().configuration().voters) {
     if (voter == node) continue;
     ++remaining;
-    const auto peer = std::ranges::find(core.peers(), voter, &raft::Progress::node);
-    const bool heard = voter == group_.context.options.node ||
-                       (peer != core.peers().end() && peer->state != raft::ProgressState::regressed &&
-                        peers_->incarnation(voter) == peer->incarnation &&
-                        peer->responsive(now, group_.context.options.timeouts.heartbeat_interval));
-    if (heard) ++alive;
+    if (responds(voter, now)) ++alive;
   }
   return alive >= remaining / 2 + 1;
+}
+
+bool Admission::responds(NodeId member, Nanos now) const {
+  const raft::Core& core = group_.log.core();
+  const auto peer = std::ranges::find(core.peers(), member, &raft::Progress::node);
+  return member == group_.context.options.node ||
+         (peer != core.peers().end() && peer->state != raft::ProgressState::regressed &&
+          peers_->incarnation(member) == peer->incarnation &&
+          peer->responsive(now, group_.context.options.timeouts.heartbeat_interval));
 }
 
 // Returns true if the learner has durably stored all entries up to the latest membership change.

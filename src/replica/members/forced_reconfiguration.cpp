@@ -5,7 +5,9 @@
 
 #include "../log/checkpoint_format.h"
 #include "../log/checkpointer.h"
+#include "../log/state_format.h"
 #include "../paths.h"
+#include "esc/replica/absent_replica.h"
 #include "incarnation_file.h"
 #include "quarantine.h"
 
@@ -76,6 +78,15 @@ Result<LogEnd> read_end(io::Files& files, const ReplicaLocation& place,
 }  // namespace
 
 Result<ReconfigurationReport> inspect_reconfiguration(io::Files& files, const ReplicaLocation& place) {
+  const auto absent = is_absent(files, place.data_directory);
+  if (!absent) return std::unexpected(absent.error());
+  if (*absent) {
+    return fail(
+        Errc::invalid_argument,
+        rejection(place,
+                  "this node has no replica, because the Raft group has moved; select the Raft groups with "
+                  "--only-raft-group, and force each on a node that has its replica"));
+  }
   const auto damaged = files.exists(place.data_directory + "/" + std::string(kDamageMark));
   if (!damaged) return std::unexpected(damaged.error());
   if (*damaged)
@@ -94,8 +105,11 @@ Result<ReconfigurationReport> inspect_reconfiguration(io::Files& files, const Re
   if (!file) return std::unexpected(file.error());
   const auto end = read_end(files, place, file->bootstrapped ? file->pledged : raft::Configuration{});
   if (!end) return std::unexpected(end.error());
-  if (place.came_later && !file->bootstrapped && end->last_index == Index(0))
+  if ((place.came_later || place.starts_empty) && !file->bootstrapped && end->last_index == Index(0))
     return ReconfigurationReport{.voters = {}, .blank = true};
+  if (place.starts_empty)
+    return fail(Errc::invalid_argument,
+                rejection(place, "this replica has data; run the command without --start-empty"));
   // A completed forced reconfiguration overrides older configuration entries.
   const bool taken = file->reconfiguration.state == ForcedReconfiguration::State::taken &&
                      end->members.back().index <= file->reconfiguration.through;
@@ -122,13 +136,39 @@ Result<ReconfigurationReport> inspect_reconfiguration(io::Files& files, const Re
 Status request_reconfiguration(io::Files& files, const ReplicaLocation& place) {
   const auto report = inspect_reconfiguration(files, place);
   if (!report) return std::unexpected(report.error());
-  if (report->blank) return {};
+  if (report->blank && !place.starts_empty) return {};
   auto file = read_file(files, place.data_directory);
   if (!file) return std::unexpected(std::move(file.error()));
-  file->reconfiguration = {.state = ForcedReconfiguration::State::wanted};
+  file->reconfiguration = {.state = ForcedReconfiguration::State::wanted,
+                           .term = place.settled_term,
+                           .starts_empty = place.starts_empty};
   std::vector<std::byte> contents;
   encode_incarnation_file(*file, contents);
   return io::write_file_atomically(files, incarnation_path(place.data_directory), contents);
+}
+
+Result<StoredCatalog> read_stored_catalog(io::Files& files, const ReplicaLocation& place) {
+  auto found = read_checkpoint(files, Checkpointer::path(place.data_directory));
+  if (!found) return std::unexpected(std::move(found.error()));
+  Checkpoint checkpoint = std::move(*found).value_or(Checkpoint{});
+  auto sections = checkpoint.level >= kLevelOfStateRecords ? std::move(checkpoint.sections)
+                                                           : decode_metadata(checkpoint.metadata);
+  if (!sections) return std::unexpected(std::move(sections.error()));
+  StoredCatalog stored{.state = std::move((*sections)[StateTable::catalog]), .commands = {}};
+  const auto add_commands = [&stored](const wal::RecoveredFrame& frame) {
+    logfmt::EntryReader reader(frame.payload);
+    while (const auto entry = reader.next()) {
+      const Index index(entry->header.index);
+      stored.commands.erase(stored.commands.lower_bound(index), stored.commands.end());
+      if (entry->header.kind == logfmt::EntryKind::metadata)
+        stored.commands[index].assign(entry->body.begin(), entry->body.end());
+    }
+    return Status{};
+  };
+  wal::RecoveryReport report;
+  if (Status status = wal::Log::inspect(files, place.wal, checkpoint.through, add_commands, report); !status)
+    return std::unexpected(std::move(status.error()));
+  return stored;
 }
 
 bool reconfiguration_is_requested(io::Files& files, const std::string& data_directory) {

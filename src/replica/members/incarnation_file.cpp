@@ -10,10 +10,12 @@ namespace {
 constexpr std::uint64_t kIncarnationMagic = 0x314e434943534545;  // "EESCICN1"
 constexpr std::uint32_t kIncarnationVersion = 1;
 constexpr std::uint32_t kVersionReconfiguration = 2;
+constexpr std::uint32_t kVersionOfMoves = 3;
 constexpr int kBootstrapped = 1;
 constexpr int kLost = 2;
 constexpr int kReconfigurationRequested = 4;
 constexpr int kReconfigurationApplied = 8;
+constexpr int kStartsEmpty = 16;
 
 }  // namespace
 
@@ -23,16 +25,16 @@ void encode_incarnation_file(const IncarnationFile& file, std::vector<std::byte>
   writer.number(kIncarnationMagic);
   const bool taken = file.reconfiguration.state == ForcedReconfiguration::State::taken;
   const bool wanted = file.reconfiguration.state == ForcedReconfiguration::State::wanted;
-  writer.number(taken || wanted ? kVersionReconfiguration : kIncarnationVersion);
+  const bool moved = wanted && (file.reconfiguration.term > Term(0) || file.reconfiguration.starts_empty);
+  writer.number(moved ? kVersionOfMoves : taken || wanted ? kVersionReconfiguration : kIncarnationVersion);
   writer.number(file.incarnation.value());
   writer.number(static_cast<std::uint8_t>((file.bootstrapped ? kBootstrapped : 0) | (file.lost ? kLost : 0) |
                                           (wanted ? kReconfigurationRequested : 0) |
-                                          (taken ? kReconfigurationApplied : 0)));
+                                          (taken ? kReconfigurationApplied : 0) |
+                                          (file.reconfiguration.starts_empty ? kStartsEmpty : 0)));
   encode_configuration(file.pledged, writer);
-  if (taken) {
-    writer.number(file.reconfiguration.through.value());
-    writer.number(file.reconfiguration.term.value());
-  }
+  if (taken) writer.number(file.reconfiguration.through.value());
+  if (taken || moved) writer.number(file.reconfiguration.term.value());
   writer.number(crc32c(ByteView(out).subspan(start)));
 }
 
@@ -56,17 +58,16 @@ Result<IncarnationFile> decode_incarnation_file(ByteView bytes, const std::strin
   ByteReader reader(checked);
   if (reader.number<std::uint64_t>() != kIncarnationMagic) return damaged("wrong magic number");
   const auto version = reader.number<std::uint32_t>();
-  if (version != kIncarnationVersion && version != kVersionReconfiguration) {
-    return fail(Errc::unsupported,
-                path + " has format version " + std::to_string(version) +
-                    ", but this build reads versions 1 and 2; use the build that wrote it");
+  if (version < kIncarnationVersion || version > kVersionOfMoves) {
+    return fail(Errc::unsupported, path + " has format version " + std::to_string(version) +
+                                       ", but this build reads versions 1 to 3; use the build that wrote it");
   }
   IncarnationFile file;
   file.incarnation = raft::Incarnation(reader.number<std::uint64_t>());
   const auto flags = reader.number<std::uint8_t>();
   file.bootstrapped = (flags & kBootstrapped) != 0;
   file.lost = (flags & kLost) != 0;
-  const bool reconfiguration = version == kVersionReconfiguration;
+  const bool reconfiguration = version >= kVersionReconfiguration;
   if (reconfiguration && (flags & kReconfigurationRequested) != 0)
     file.reconfiguration.state = ForcedReconfiguration::State::wanted;
   const auto pledged = decode_configuration(reader);
@@ -74,6 +75,9 @@ Result<IncarnationFile> decode_incarnation_file(ByteView bytes, const std::strin
     file.reconfiguration.state = ForcedReconfiguration::State::taken;
     file.reconfiguration.through = Index(reader.number<std::uint64_t>());
     file.reconfiguration.term = Term(reader.number<std::uint64_t>());
+  } else if (version == kVersionOfMoves) {
+    file.reconfiguration.term = Term(reader.number<std::uint64_t>());
+    file.reconfiguration.starts_empty = (flags & kStartsEmpty) != 0;
   }
   if (!pledged || !reader.at_end() || file.incarnation == raft::Incarnation(0) ||
       (file.bootstrapped && pledged->voters.empty()))

@@ -19,12 +19,19 @@ namespace esc::replica {
 // when a standalone node first starts as part of a cluster. That node has the only copy of the data, so it
 // begins as the only member, and the other nodes join afterward.
 struct ForcedReconfiguration {
+  // A forced reconfiguration skips far more terms than the abandoned members can have used, so that their
+  // entries never have the same index and term as new ones.
+  static constexpr std::uint64_t kTermsSkipped = 1 << 20;
+
   enum class State : std::uint8_t { none, wanted, taken };
   // `wanted` means that the next startup will apply the reconfiguration. `taken` means that it has been
   // applied.
   State state = State::none;
   Index through{};  // configuration entries up to this index are ignored
-  Term term{};  // At startup, the replica raises its current term to this value if the stored term is lower.
+  // If `taken`, the replica raises its term to this value at startup. If `wanted`, the terms are skipped from
+  // at least this value.
+  Term term{};
+  bool starts_empty = false;  // if `wanted`: the operator has accepted that the replica has no data
 };
 
 struct IncarnationFile {
@@ -32,8 +39,8 @@ struct IncarnationFile {
   // The initial members with which this node has promised to bootstrap the Raft group (see membership.h).
   // Empty if the node has made no promise. The node makes at most one promise per incarnation.
   raft::Configuration pledged;
-  // True if the node has lost earlier data of this Raft group. It may then join the Raft group but never
-  // bootstrap it.
+  // True if the node has lost earlier data of this Raft group, or if a move has created the replica. The node
+  // may then join the Raft group but never bootstrap it.
   bool lost = false;
   bool bootstrapped = false;  // all members have promised, so `pledged` is the initial configuration
   // After a forced reconfiguration has been applied, `pledged` contains only this node.

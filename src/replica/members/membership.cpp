@@ -16,9 +16,6 @@ constexpr Nanos kFirstWord = 2 * kSecond;  // delay before the node first logs t
 constexpr Nanos kNextWord = 10 * kSecond;
 constexpr Nanos kSilence = kSecond;
 constexpr Nanos kRemindEvery = 50 * kMillisecond;
-// Forced reconfiguration skips far more terms than the abandoned members can have used, so that their entries
-// never have the same index and term as new ones.
-constexpr std::uint64_t kTermsSkipped = 1 << 20;
 
 // Responses count toward a quorum, so their sender's incarnation must be checked. Requests do not.
 bool is_response(const raft::Message& message) {
@@ -147,7 +144,8 @@ Status Membership::write(const std::string& path) const {
 
 Status Membership::apply_reconfiguration(const std::string& path, const Found& found) {
   const bool forced = file_.reconfiguration.state == ForcedReconfiguration::State::wanted;
-  if (found.blank) {
+  const Term term = std::max(found.term, file_.reconfiguration.term);
+  if (found.blank && !file_.reconfiguration.starts_empty) {
     return fail(Errc::invalid_argument,
                 path + " marks this node as the sole voter of Raft group " +
                     std::to_string(group_.context.options.id.value()) +
@@ -157,7 +155,7 @@ Status Membership::apply_reconfiguration(const std::string& path, const Found& f
   file_.pledged.voters.push_back(group_.context.options.node);
   file_.pledged.set_incarnation(group_.context.options.node, file_.incarnation);
   file_.reconfiguration = {ForcedReconfiguration::State::taken, found.last_index,
-                           forced ? Term(found.term.value() + kTermsSkipped) : found.term};
+                           forced ? Term(term.value() + ForcedReconfiguration::kTermsSkipped) : term};
   group_.context.logger.warn(
       "group_goes_on_alone",
       {{"group", group_.context.options.id},
@@ -495,11 +493,13 @@ std::uint32_t Membership::do_work(Nanos now) {
 
 // Returns true if a majority of the voters is known to have lost its data.
 bool Membership::majority_lost() const {
-  const auto lost = std::ranges::count_if(
-      peers_, [](const Peer& peer) { return peer.heard && peer.status.state == State::lost; });
-  const std::size_t all = static_cast<std::size_t>(lost) + (state() == State::lost ? 1 : 0);
   // A joining node knows no voters until it is admitted.
   const raft::Configuration& known = group_.log.core().configuration();
+  const auto lost = std::ranges::count_if(peers_, [&known](const Peer& peer) {
+    return peer.heard && peer.status.state == State::lost &&
+           (known.voters.empty() || known.is_voter(peer.node));
+  });
+  const std::size_t all = static_cast<std::size_t>(lost) + (state() == State::lost ? 1 : 0);
   const std::size_t voters =
       known.voters.empty() ? group_.context.options.members.voters.size() : known.voters.size();
   return voters > 0 && 2 * all > voters;
@@ -519,6 +519,7 @@ void Membership::log_waiting(Nanos now) {
   std::string what;
   bool bootstrapped = false;
   for (const Peer& peer : peers_) {
+    if (!links_->up(peer.node) && !links_->placement().includes(peer.node)) continue;
     if (!what.empty()) what += "; ";
     what += "node " + std::to_string(peer.node.value()) + ": " + waits_for(peer);
     bootstrapped = bootstrapped || (peer.heard && peer.status.state == State::member);

@@ -340,6 +340,25 @@ void Peers::set_nodes(const NodeList& nodes) {
   leader_heard_at_ = parts_.context.now;
 }
 
+void Peers::set_placement(const Placement& placement) {
+  placement_ = placement;
+  choose_dialed_peers();
+}
+
+Nanos Peers::leaderless_for() const {
+  return parts_.context.now - leader_heard_at_;
+}
+
+void Peers::choose_dialed_peers() {
+  std::vector<NodeId> dialed = placement_.nodes;
+  if (!dialed.empty()) {
+    dialed.insert(dialed.end(), placement_.holders.begin(), placement_.holders.end());
+    for (const raft::MemberIncarnation& member : parts_.log.core().configuration().incarnations)
+      dialed.push_back(member.node);
+  }
+  links_->set_dialed_peers(std::move(dialed));
+}
+
 // A node that the local list shows as removed may have rejoined and become the leader. Allow connections to
 // all configured nodes until the list is updated or a listed node leads.
 void Peers::connect_to_all_configured() {

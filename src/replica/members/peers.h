@@ -9,6 +9,7 @@
 
 #include "esc/base/feature_level.h"
 #include "esc/base/node_record.h"
+#include "esc/base/placement.h"
 #include "esc/peer/links.h"
 #include "esc/raft/configuration.h"
 #include "payload_parts.h"
@@ -28,6 +29,14 @@ class Peers final : private peer::LinkHandler {
   // configuration file are used.
   void set_nodes(const NodeList& nodes);
   [[nodiscard]] const NodeList& nodes() const { return nodes_; }
+  void set_placement(const Placement& placement);
+  [[nodiscard]] const Placement& placement() const { return placement_; }
+  // Returns true if the node is to be a voter, according to the node list and the placement.
+  [[nodiscard]] bool is_placed(NodeId node) const { return nodes_.stays(node) && placement_.includes(node); }
+  // Limits dialing to the members and the nodes of the placement. Any listed node may still dial this one,
+  // because both may be outdated here.
+  void choose_dialed_peers();
+  [[nodiscard]] Nanos leaderless_for() const;
 
   // --- connections ---
 
@@ -98,6 +107,7 @@ class Peers final : private peer::LinkHandler {
 
   RaftGroupParts& parts_;
   NodeList nodes_;
+  Placement placement_;
   const std::vector<peer::PeerAddress> configured_;
   std::unique_ptr<peer::Links> links_;
   std::vector<std::unique_ptr<PeerSender>> senders_;

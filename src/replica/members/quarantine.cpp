@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "../paths.h"
 #include "esc/base/units.h"
 
 namespace esc::replica {
@@ -11,18 +12,12 @@ constexpr std::string_view kSuffix = ".damaged-";
 constexpr std::uint64_t kCauseBytesMax = 16 * kKiB;
 constexpr int kTries = 16;  // a disk with more quarantined copies should be replaced
 
-std::string parent_of(const std::string& path) {
-  const std::size_t slash = path.find_last_of('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
-}
-
 Status move(io::Files& files, const std::string& from, const std::string& to) {
   const auto exists = files.exists(from);
   if (!exists) return std::unexpected(exists.error());
   if (!*exists) return {};
   if (Status status = files.rename(from, to); !status) return status;
-  return files.sync_directory(parent_of(to));
+  return files.sync_directory(parent_path(to));
 }
 
 // Returns a suffix that is unused for both directories.
@@ -73,7 +68,7 @@ Result<std::optional<Quarantine>> quarantine_if_marked(io::Files& files, const s
 }
 
 Result<std::uint32_t> count_quarantined(io::Files& files, const std::string& data_directory) {
-  const std::string parent = parent_of(data_directory);
+  const std::string parent = parent_path(data_directory);
   const auto entries = files.list(parent);
   if (!entries) return std::unexpected(entries.error());
   const std::size_t slash = data_directory.find_last_of('/');

@@ -17,6 +17,7 @@
 
 #include "esc/base/result.h"
 #include "esc/io/disk.h"
+#include "esc/replica/absent_replica.h"
 
 namespace esc::replica {
 
@@ -35,8 +36,5 @@ struct Quarantine {
 [[nodiscard]] Result<std::optional<Quarantine>> quarantine_if_marked(io::Files& files,
                                                                      const std::string& data_directory,
                                                                      const std::string& wal_directory);
-
-// Returns the number of quarantined copies of this replica that still exist.
-[[nodiscard]] Result<std::uint32_t> count_quarantined(io::Files& files, const std::string& data_directory);
 
 }  // namespace esc::replica

@@ -77,6 +77,11 @@ void PartitionSet::destroy_deleted(Index checkpointed) {
   }
 }
 
+bool PartitionSet::idle() const {
+  return pins_ == 0 && std::ranges::all_of(list_, [](const Partition* each) { return each->log().idle(); }) &&
+         std::ranges::all_of(graves_, [](const auto& grave) { return grave->partition->log().idle(); });
+}
+
 bool PartitionSet::deletion_awaits_checkpoint(Index checkpointed) const {
   return !graves_.empty() && graves_.back()->deleted_at > checkpointed;
 }

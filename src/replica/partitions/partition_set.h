@@ -56,6 +56,8 @@ class PartitionSet {
   void pin() { ++pins_; }
   void unpin() { --pins_; }
   void destroy_deleted(Index checkpointed);
+  // Returns true if no partition has I/O in flight.
+  [[nodiscard]] bool idle() const;
   // Returns true if a deleted partition is waiting for a checkpoint.
   [[nodiscard]] bool deletion_awaits_checkpoint(Index checkpointed) const;
   // Removes the files of partitions that are not in this set. The call blocks.

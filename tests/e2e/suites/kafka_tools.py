@@ -86,7 +86,7 @@ def who_leads_is_chosen_and_elected(context: Context) -> None:
     shows(tools.run("reassign.ReassignPartitionsCommand", "--list"), "No partition reassignments found")
     eventually(lambda: cluster.leaders("t")[0] == wanted[0], what="the first of them leads")
     shows(elect(), "Valid replica already elected for partitions t-0")
-    shows(reassign("--execute", before[:1], succeeds=False), "every partition is replicated on all nodes")
+    shows(reassign("--execute", before[:1], succeeds=False), "can only reorder the current replicas")
 
     # It was away, and gets its leadership back at once when somebody asks.
     first = cluster[wanted[0]]

@@ -3,6 +3,7 @@
 // advertised.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 #include <utility>
@@ -122,6 +123,18 @@ struct NodeStatusResponse {
     std::int32_t topic_partitions = -1;
     // The data core that runs the replica. Releases up to 0.3.0 report -1 and use group_id mod cores.
     std::int32_t core = -1;
+    // True if the node has no replica, because the Raft group is on other nodes. The fields about the leader
+    // then come from the reports of those nodes.
+    bool absent = false;
+    // The nodes that are to have a replica, with the preferred leader first. Empty selects every node.
+    Array<std::int32_t> placed_nodes{};
+    Array<std::int32_t> former_nodes{};  // the nodes before the move in progress; empty if there is none
+    std::int64_t stored_bytes = -1;      // the size of the replica's records; -1 if not reported
+
+    // Returns false for a Raft group that was added and still waits until every node has opened it.
+    [[nodiscard]] bool has_started() const { return term > 0 || !voters.empty() || is_moved(); }
+    // Returns true if some nodes may have no replica, or only a part of it.
+    [[nodiscard]] bool is_moved() const { return absent || !placed_nodes.empty() || !former_nodes.empty(); }
 
     static void describe(auto& field, auto& self) {
       field("group_id", self.group_id);
@@ -150,6 +163,10 @@ struct NodeStatusResponse {
       field(5, "canary_trouble", self.canary_message, {.since = 0});
       field(6, "topic_partitions", self.topic_partitions, {.since = 0});
       field(7, "core", self.core, {.since = 0});
+      field(8, "absent", self.absent, {.since = 0});
+      field(9, "placed_nodes", self.placed_nodes, {.since = 0});
+      field(10, "former_nodes", self.former_nodes, {.since = 0});
+      field(11, "stored_bytes", self.stored_bytes, {.since = 0});
     }
   };
 
@@ -315,7 +332,9 @@ struct NodeStatusResponse {
   Array<Setting> settings{};
   Array<DescribeClientsResponse::Client> clients{};  // the connected clients of all listeners
   std::int64_t clients_dropped = 0;                  // the entries that did not fit into `clients`
-  Array<AbortMarkers> abort_markers{};               // only the topics that have some
+  // Only the topics that have some. If has_moved_groups() is true, a node counts only the partitions that it
+  // leads.
+  Array<AbortMarkers> abort_markers{};
   Array<Document> documents{};
   Array<LatencyBudget> latency_budgets{};
   // The following fields belong to kSlowRequests.
@@ -324,6 +343,8 @@ struct NodeStatusResponse {
   Array<SlowCause> slow_causes{};
   Array<SlowTimeline> slow_timelines{};
   Array<String> slow_topics{};  // only existing topics that the client may describe
+
+  [[nodiscard]] bool has_moved_groups() const { return std::ranges::any_of(groups, &Group::is_moved); }
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);

@@ -1,0 +1,42 @@
+// The rules for beginning and ending the move of a Raft group, and for removing a node that had replicas
+// (docs/decisions/0067-replica-moves.md).
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "esc/catalog/admin_requests.h"
+#include "esc/catalog/node_options.h"
+#include "esc/catalog/node_report.h"
+
+namespace esc::catalog {
+
+inline constexpr std::size_t kReplicasMin = 3;
+inline constexpr std::string_view kMovesNeedLevel =
+    "moving replicas needs feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize";
+
+// The current report of each reachable node, including the local one.
+using ClusterReports = std::map<NodeId, NodeReport>;
+
+// Returns the reason why the Raft group cannot move to these nodes, or an empty string if it can.
+[[nodiscard]] std::string move_problem(const Catalog& catalog, const NodeOptions& options,
+                                       const MoveReplicas& move);
+// Returns the command for a valid request, or nullopt if the Raft group already has that placement.
+[[nodiscard]] std::optional<command::BeginMove> begin_move(const Catalog& catalog, const NodeOptions& options,
+                                                           const MoveReplicas& move);
+// Returns a command if the reports end a move, or allow a node to delete a replica that is no longer a
+// member.
+[[nodiscard]] std::optional<command::SettleMembers> settle_members(const Catalog& catalog,
+                                                                   const NodeOptions& options,
+                                                                   const ClusterReports& reports);
+
+// Returns the reason why the placements do not allow the removal of the node, or an empty string if they do.
+[[nodiscard]] std::string removal_problem(const Catalog& catalog, NodeId node);
+// Returns true if the leader of every moved Raft group omits the node, and follows a catalog that has at
+// least the index `since`. A leader with an older catalog could still add the node.
+[[nodiscard]] bool moved_groups_omit(const Catalog& catalog, const ClusterReports& reports, NodeId node,
+                                     Index since);
+
+}  // namespace esc::catalog

@@ -1,0 +1,51 @@
+// Handles RaiseGroups and MoveReplicas, the escd extensions that add Raft groups and move their replicas.
+#include "../requests/respond.h"
+#include "client_call.h"
+#include "esc/catalog/moves.h"
+#include "esc/wire/api/move_replicas.h"
+#include "esc/wire/api/raise_groups.h"
+#include "handlers.h"
+
+namespace esc::broker {
+namespace {
+
+template <class Response>
+void submit_raft_group_change(Broker& broker, Request& request, catalog::CatalogRequest::Asked change) {
+  const auto respond_with_outcome = [](Broker& origin, AdminCall& done) {
+    Response response;
+    response.error_code = done.admin_requests[0].outcome.code;
+    response.error_message = done.admin_requests[0].outcome.message;
+    origin.request_manager().respond(*done.request, response);
+  };
+  auto call = std::make_unique<AdminCall>(request, respond_with_outcome);
+  call->admin_requests.emplace_back(std::move(change));
+  submit_client_call(broker, std::move(call));
+}
+
+}  // namespace
+
+void handle_raise_groups(Broker& broker, Request& request) {
+  const auto* asked = broker.request_manager().decode<wire::RaiseGroupsRequest>(request);
+  if (asked == nullptr) return;
+  submit_raft_group_change<wire::RaiseGroupsResponse>(broker, request,
+                                                      catalog::RaiseRaftGroupCount{.groups = asked->groups});
+}
+
+void handle_move_replicas(Broker& broker, Request& request) {
+  const auto* asked = broker.request_manager().decode<wire::MoveReplicasRequest>(request);
+  if (asked == nullptr) return;
+  const auto reject = [&](wire::ErrorCode code, wire::String message) {
+    broker.request_manager().respond(request, wire::MoveReplicasResponse{code, message});
+  };
+  // The controller may run an earlier release, which cannot decode the request.
+  if (broker.context().cluster().level() < kLevelOfPlacements)
+    return reject(wire::ErrorCode::policy_violation, catalog::kMovesNeedLevel);
+  if (asked->nodes.size() > raft::kVotersMax)
+    return reject(wire::ErrorCode::invalid_replica_assignment,
+                  "a Raft group can have at most seven replicas");
+  catalog::MoveReplicas move{.group = RaftGroupId(static_cast<std::uint32_t>(asked->raft_group))};
+  for (const std::int32_t node : asked->nodes) move.nodes.emplace_back(static_cast<std::uint32_t>(node));
+  submit_raft_group_change<wire::MoveReplicasResponse>(broker, request, std::move(move));
+}
+
+}  // namespace esc::broker

@@ -1,0 +1,120 @@
+#include "esc/catalog/moves.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "esc/catalog/placement.h"
+
+namespace esc::catalog {
+namespace {
+
+bool has_node(const std::vector<NodeId>& nodes, NodeId node) {
+  return std::ranges::find(nodes, node) != nodes.end();
+}
+
+std::string min_insync_problem(const Catalog& catalog, const NodeOptions& options, const MoveReplicas& move) {
+  for (const auto& [name, topic] : catalog.topics()) {
+    if (std::ranges::find(topic.partitions, move.group, &PartitionAssignment::group) ==
+        topic.partitions.end())
+      continue;
+    const auto needed = resolve(options.topic_defaults, topic.overrides).min_insync_replicas;
+    if (std::cmp_greater(needed, move.nodes.size())) {
+      return "topic " + name + " has min.insync.replicas = " + std::to_string(needed) +
+             "; list at least that many nodes, or lower the setting";
+    }
+  }
+  return {};
+}
+
+// Returns the leader's report with the highest term, or null.
+const LedGroup* newest_report(const ClusterReports& reports, RaftGroupId group) {
+  const LedGroup* newest = nullptr;
+  for (const auto& [node, report] : reports) {
+    for (const LedGroup& led : report.led) {
+      if (led.group == group && (newest == nullptr || led.term > newest->term)) newest = &led;
+    }
+  }
+  return newest;
+}
+
+bool has_replica_outside(const ClusterReports& reports, const LedGroup& led) {
+  const auto is_outside = [&led](const ReportedReplica& replica) {
+    return replica.group == led.group &&
+           std::ranges::count(led.members, replica.incarnation, &ReportedMember::incarnation) == 0;
+  };
+  return std::ranges::any_of(
+      reports, [&](const auto& entry) { return std::ranges::any_of(entry.second.replicas, is_outside); });
+}
+
+}  // namespace
+
+std::string move_problem(const Catalog& catalog, const NodeOptions& options, const MoveReplicas& move) {
+  if (move.group == kCatalogGroup)
+    return "Raft group 0 stores the cluster metadata and stays on every node; choose another Raft group";
+  if (move.nodes.empty()) return {};
+  const NodeList listed = nodes_of(catalog, options);
+  for (const NodeId node : move.nodes) {
+    const std::string name = "node " + std::to_string(node.value());
+    if (listed.find(node) == nullptr) return "there is no " + name + "; see esctl node list";
+    if (!listed.stays(node)) return name + " is being decommissioned; choose another node";
+    if (std::ranges::count(move.nodes, node) > 1) return name + " is listed more than once";
+  }
+  if (move.nodes.size() < kReplicasMin)
+    return "a Raft group needs three replicas to tolerate a failure; list at least three nodes";
+  return min_insync_problem(catalog, options, move);
+}
+
+std::optional<command::BeginMove> begin_move(const Catalog& catalog, const NodeOptions& options,
+                                             const MoveReplicas& move) {
+  const Placement* const known = catalog.placement(move.group);
+  const std::vector<NodeId> replicas = replicas_of(catalog, nodes_of(catalog, options).nodes, move.group);
+  const bool same_nodes = known == nullptr ? move.nodes.empty() : move.nodes == known->nodes;
+  if (same_nodes && catalog.leader_preference(move.group) == nullptr) return std::nullopt;
+  return command::BeginMove{move.group, move.nodes,
+                            known != nullptr && known->moving() ? known->former : replicas, replicas};
+}
+
+// A deposed leader may have ended the move, a redirected move may never have ended, and a forced
+// reconfiguration begins another history. The settled members are therefore renewed while a node has a
+// replica that is not a member.
+std::optional<command::SettleMembers> settle_members(const Catalog& catalog, const NodeOptions& options,
+                                                     const ClusterReports& reports) {
+  for (const auto& [group, placement] : catalog.placements()) {
+    const LedGroup* const led = newest_report(reports, group);
+    if (led == nullptr || led->catalog_index < placement.since || led->term < placement.settled.term ||
+        !std::ranges::all_of(led->members, &ReportedMember::voter))
+      continue;
+    SettledMembers settled{.term = led->term, .index = led->configuration_index};
+    for (const ReportedMember& member : led->members) settled.incarnations.push_back(member.incarnation);
+    const bool ends_move =
+        placement.moving() &&
+        std::ranges::equal(led->members, placed_nodes(placement, listed_nodes(catalog, options)), {},
+                           &ReportedMember::node);
+    const bool newer =
+        std::pair(settled.term, settled.index) > std::pair(placement.settled.term, placement.settled.index);
+    if (ends_move || (newer && has_replica_outside(reports, *led)))
+      return command::SettleMembers{group, placement.since, std::move(settled), ends_move};
+  }
+  return std::nullopt;
+}
+
+std::string removal_problem(const Catalog& catalog, NodeId node) {
+  for (const auto& [group, placement] : catalog.placements()) {
+    const std::string name = "Raft group " + std::to_string(group.value());
+    if (has_node(placement.nodes, node))
+      return name + " is placed on this node; first move it with esctl cluster move";
+    if (has_node(placement.holders, node))
+      return name + " is being moved; wait until esctl cluster placement shows that the move has ended";
+  }
+  return {};
+}
+
+bool moved_groups_omit(const Catalog& catalog, const ClusterReports& reports, NodeId node, Index since) {
+  return std::ranges::all_of(catalog.placements(), [&](const auto& entry) {
+    const LedGroup* const led = newest_report(reports, entry.first);
+    return led != nullptr && led->catalog_index >= since &&
+           std::ranges::find(led->members, node, &ReportedMember::node) == led->members.end();
+  });
+}
+
+}  // namespace esc::catalog

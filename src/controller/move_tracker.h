@@ -1,0 +1,28 @@
+// Ends each move of a Raft group once its leader reports the placed nodes as the members.
+//
+// Threading: the core of Raft group 0.
+#pragma once
+
+#include "esc/controller/host.h"
+#include "esc/replica/raft_group.h"
+
+namespace esc::controller {
+
+class MoveTracker {
+ public:
+  // `group` is Raft group 0, and `master` is its committed catalog.
+  MoveTracker(const Host& host, replica::RaftGroup& group, const catalog::Catalog& master)
+      : host_(host), group_(group), master_(master) {}
+
+  void do_work(Nanos now);
+
+ private:
+  const Host& host_;
+  replica::RaftGroup& group_;
+  const catalog::Catalog& master_;
+  Nanos next_check_ = 0;
+  Term term_;  // of the last proposal
+  Index proposed_;
+};
+
+}  // namespace esc::controller

@@ -1,0 +1,72 @@
+#include "esc/replica/absent_replica.h"
+
+#include "esc/replica/new_replica.h"
+#include "esc/replica/raft_group_directory.h"
+#include "members/quarantine.h"
+#include "paths.h"
+
+namespace esc::replica {
+namespace {
+
+std::string absent_mark(const std::string& data_directory) {
+  return data_directory + std::string(kAbsentSuffix);
+}
+
+Status remove_tree(io::Files& files, const std::string& directory, const std::function<bool()>& cancelled) {
+  const auto entries = files.list(directory);
+  if (!entries) return entries.error().code == Errc::not_found ? Status() : std::unexpected(entries.error());
+  for (const io::DirectoryEntry& entry : *entries) {
+    if (cancelled()) return fail(Errc::busy, "the node is shutting down");
+    const std::string path = directory + "/" + entry.name;
+    if (Status status = entry.is_directory ? remove_tree(files, path, cancelled) : files.remove(path);
+        !status)
+      return status;
+  }
+  return files.remove_directory(directory);
+}
+
+// The mark needs no data block, so it also fits on a full disk.
+Status mark_absent(io::Files& files, const std::string& data_directory) {
+  const auto mark = files.open(absent_mark(data_directory), {.write = true, .create = true});
+  if (!mark) return std::unexpected(mark.error());
+  const Status synced = files.sync(*mark);
+  files.close(*mark);
+  return synced ? files.sync_directory(parent_path(data_directory)) : synced;
+}
+
+}  // namespace
+
+Result<bool> is_absent(io::Files& files, const std::string& data_directory) {
+  return files.exists(absent_mark(data_directory));
+}
+
+Status quarantine_replica(io::Files& files, const RaftGroupOptions& options, const std::string& cause) {
+  const auto exists = files.exists(options.data_directory);
+  if (!exists || !*exists) return exists ? Status() : std::unexpected(exists.error());
+  if (Status status = mark_damaged(files, options.data_directory, cause); !status) return status;
+  const auto moved = quarantine_if_marked(files, options.data_directory, options.wal.directory);
+  return moved ? Status() : std::unexpected(moved.error());
+}
+
+Status delete_replica(io::Files& files, const RaftGroupOptions& options,
+                      const std::function<bool()>& cancelled) {
+  Status status = mark_absent(files, options.data_directory);
+  if (status) status = remove_tree(files, options.wal.directory, cancelled);
+  if (status) status = remove_tree(files, options.data_directory, cancelled);
+  // A separate WAL directory has its own parent, which stays if it holds a quarantined WAL.
+  if (status) static_cast<void>(files.remove_directory(parent_path(options.wal.directory)));
+  return status;
+}
+
+Result<std::unique_ptr<wal::Log>> recreate_replica(io::Files& files, io::Disk& disk, io::Clock& clock,
+                                                   Prng& prng, const RaftGroupOptions& options) {
+  auto log = create_replica(files, disk, clock, options);
+  if (!log) return log;
+  Status status = create_incarnation(files, prng, options, /*may_bootstrap=*/false);
+  if (status) status = files.remove(absent_mark(options.data_directory));
+  if (status) status = files.sync_directory(parent_path(options.data_directory));
+  if (!status) return std::unexpected(std::move(status.error()));
+  return log;
+}
+
+}  // namespace esc::replica

@@ -1,0 +1,122 @@
+#include "replica_moves.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "esc/catalog/placement.h"
+#include "esc/replica/absent_replica.h"
+
+namespace esc::shard {
+namespace {
+
+constexpr Nanos kMoveLookInterval = 20 * kMillisecond;
+constexpr Nanos kMoveRetryInterval = 5 * kSecond;
+constexpr std::uint64_t kMoveStream = 0x6d6f7665;
+
+}  // namespace
+
+ReplicaMoves::ReplicaMoves(Node& node, Shard& shard, obs::LogSource log)
+    : node_(node), shard_(shard), log_(log), prng_(Prng(shard.options().seed).fork(kMoveStream)) {
+  on_file_thread = true;
+  run = [](SideCall& call) {
+    auto& self = static_cast<ReplicaMoves&>(call);
+    self.result_ = self.work_on_files();
+  };
+  done = [](SideCall& call, broker::Broker&) { static_cast<ReplicaMoves&>(call).end_file_work(); };
+}
+
+bool ReplicaMoves::busy() const {
+  return busy_ ||
+         std::ranges::any_of(missing_, [](const auto& entry) { return entry.second.closing != nullptr; });
+}
+
+// A replica closes in a later iteration than the one that removes it. By then, the broker has dropped the
+// requests of other nodes that waited for it.
+std::uint32_t ReplicaMoves::do_work(Nanos now) {
+  std::uint32_t work = 0;
+  for (auto& [id, missing] : missing_) {
+    if (missing.closing != nullptr) work += advance_closing(id, missing, now);
+  }
+  if (now < next_look_ || stopping() || !shard_.broker().context().cluster().current()) return work;
+  next_look_ = now + kMoveLookInterval;
+  close_obsolete();
+  if (!busy_) begin_file_work(now);
+  return work;
+}
+
+void ReplicaMoves::close_obsolete() {
+  const auto obsolete = std::ranges::find_if(shard_.groups(), &replica::RaftGroup::obsolete);
+  if (obsolete == shard_.groups().end()) return;
+  const RaftGroupId id = (*obsolete)->id();
+  const bool abandoned = (*obsolete)->abandoned();
+  Missing& missing =
+      missing_[id] = {.closing = shard_.group_manager().take(id), .keeps_data = abandoned, .was_open = true};
+  missing.closing->begin_close();
+  shard_.broker().remove_group(*missing.closing);
+}
+
+std::uint32_t ReplicaMoves::advance_closing(RaftGroupId id, Missing& missing, Nanos now) {
+  const std::uint32_t work = missing.closing->do_work(now);
+  if (shard_.broker().context().router().uses_replica(id) || !missing.closing->try_close()) return work;
+  shard_.group_manager().destroy(std::move(missing.closing));
+  shard_.broker().forget_group(id);
+  return work + 1;
+}
+
+void ReplicaMoves::begin_file_work(Nanos now) {
+  const broker::CoreContext& context = shard_.broker().context();
+  const auto next = std::ranges::find_if(missing_, [&](const auto& entry) {
+    const auto& [id, missing] = entry;
+    return missing.closing == nullptr && now >= missing.retry_at &&
+           (missing.has_files || catalog::is_placed(context.cluster().catalog(), id, context.options().node));
+  });
+  if (next == missing_.end()) return;
+  id_ = next->first;
+  creates_ = !next->second.has_files;
+  quarantines_ = next->second.keeps_data;
+  result_ = creates_ ? shard_.group_manager().check_space(1) : Status();
+  if (!result_) return end_file_work();
+  busy_ = true;
+  shard_.run_on_side_thread(node_.control().file_thread, *this);
+}
+
+Status ReplicaMoves::work_on_files() {
+  const replica::RaftGroupOptions options = shard_.group_manager().options_of(id_);
+  if (creates_) {
+    const io::Env& env = shard_.broker().context().env();
+    auto wal = replica::recreate_replica(node_.files(), env.disk, env.clock, prng_, options);
+    if (!wal) return std::unexpected(std::move(wal.error()));
+    wal_ = std::move(*wal);
+    return {};
+  }
+  if (quarantines_) {
+    const std::string cause = "a forced reconfiguration has continued the Raft group without this replica";
+    if (Status status = replica::quarantine_replica(node_.files(), options, cause); !status) return status;
+  }
+  return replica::delete_replica(node_.files(), options, [this] { return stopping(); });
+}
+
+void ReplicaMoves::end_file_work() {
+  busy_ = false;
+  Missing& missing = missing_.at(id_);
+  if (!result_) {
+    missing.has_files = true;
+    missing.retry_at = shard_.broker().context().env().clock.now() + kMoveRetryInterval;
+    if (stopping()) return;
+    return log_.warn("replica_files_failed",
+                     {{"group", id_},
+                      {"cause", result_.error().message},
+                      {"fix", "free disk space or correct the cause; the node retries every 5 seconds"}});
+  }
+  if (!creates_) {
+    if (missing.was_open) log_.info("replica_deleted", {{"group", id_}, {"quarantined", missing.keeps_data}});
+    missing = {.has_files = false};
+    return;
+  }
+  missing_.erase(id_);
+  log_.info("replica_created", {{"group", id_}});
+  if (Status status = shard_.group_manager().open_moved(id_, std::move(wal_)); !status)
+    node_.control().fail(status.error().message);
+}
+
+}  // namespace esc::shard
