@@ -88,10 +88,42 @@ void add_cluster_slow(CLI::App& parent, const Options& options, Command& chosen)
   });
 }
 
+void add_cluster_move(CLI::App& parent, const Options& options, Command& chosen) {
+  auto* app = parent.add_subcommand("move", "Move the replicas of a Raft group to other nodes.");
+  auto move = std::make_shared<MoveOptions>();
+  app->add_option("RAFT-GROUP", move->group, "Raft group to move")
+      ->required()
+      ->check(CLI::Range(0, 1'000'000));
+  auto* nodes = app->add_option("NODES", move->nodes, "At least three node ids, the preferred leader first")
+                    ->delimiter(',')
+                    ->check(CLI::Range(1, INT32_MAX));
+  auto* all = app->add_flag("--all")
+                  ->description("Place the Raft group on all nodes, including future ones")
+                  ->excludes(nodes);
+  app->add_flag("--cancel", move->cancels, "Return to the nodes before the move in progress")
+      ->excludes(nodes)
+      ->excludes(all);
+  app->add_flag("--no-wait", move->no_wait, "Return as soon as the move has started");
+  app->add_flag("--yes", move->confirmed, "Do not ask before reducing the number of replicas");
+  app->footer(
+      "\n"
+      "The new nodes copy the data and become voters. The former nodes then leave and delete their\n"
+      "replicas. Clients keep working. Raft group 0 stays on every node.\n"
+      "The exit code is 5 if the move does not advance within --timeout. The move then continues.\n\n"
+      "EXAMPLES\n"
+      "  esctl cluster move 2 3,4,5\n"
+      "  esctl cluster move 2 --cancel");
+  app->callback([&options, &chosen, move, all] {
+    if (move->nodes.empty() && !move->cancels && all->count() == 0)
+      throw CLI::ValidationError("NODES", "specify the new nodes, --all or --cancel");
+    chosen = [&options, move] { return plain(cluster_move(options, *move)); };
+  });
+}
+
 }  // namespace
 
 void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("cluster", "Check cluster health, balance leaders and finalize upgrades.");
+  auto* app = root.add_subcommand("cluster", "Check cluster health, move replicas and finalize upgrades.");
   app->require_subcommand(1);
   add_cluster_status(*app, options, chosen);
   app->add_subcommand("disk",
@@ -104,6 +136,9 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
           "The cluster does this automatically a few seconds after a node has caught up.\n"
           "The exit code is 5 if a preferred leader cannot be elected yet.")
       ->callback([&options, &chosen] { chosen = [&options] { return plain(cluster_balance(options)); }; });
+  app->add_subcommand("placement", "Show the nodes of each Raft group, and the progress of moves.")
+      ->callback([&options, &chosen] { chosen = [&options] { return plain(cluster_placement(options)); }; });
+  add_cluster_move(*app, options, chosen);
   auto* groups = app->add_subcommand("raft-groups", "Show or increase the number of Raft groups.");
   groups->alias("groups");
   auto number = std::make_shared<std::int32_t>(0);

@@ -51,6 +51,13 @@ struct TopicCreateOptions {
   bool validate_only = false;
   bool if_not_exists = false;
 };
+struct MoveOptions {
+  std::int32_t group = 0;
+  std::vector<std::int32_t> nodes;  // the preferred leader first; empty selects all nodes
+  bool cancels = false;             // return to the nodes before the move in progress
+  bool confirmed = false;           // do not ask before reducing the number of replicas
+  bool no_wait = false;
+};
 struct TopicAlterOptions {
   std::string name;
   std::int32_t partitions = 0;       // the new partition count, or 0 to keep it
@@ -236,9 +243,12 @@ struct SlowHistoryOptions {
 [[nodiscard]] Status cluster_balance(const Options& options);
 // Increases the number of Raft groups to `groups`. If `groups` is 0, only prints the current number.
 [[nodiscard]] Status cluster_groups(const Options& options, std::int32_t groups);
+[[nodiscard]] Status cluster_placement(const Options& options);
+// Moves a Raft group and waits until the move has ended. After Errc::timeout, the move continues.
+[[nodiscard]] Status cluster_move(const Options& options, const MoveOptions& move);
 [[nodiscard]] Status cluster_upgrade(const Options& options, bool finalizes);
 [[nodiscard]] Status node_list(const Options& options);
-// Adds a node and waits until it is a voter in all Raft groups. After Errc::timeout, the cluster continues to
+// Adds a node and waits until it is a voter in its Raft groups. After Errc::timeout, the cluster continues to
 // add the node.
 [[nodiscard]] Status node_add(const Options& options, const NodeAddOptions& node);
 // Decommissions a node and waits until it has left all Raft groups. Fails with Errc::not_found for an unknown

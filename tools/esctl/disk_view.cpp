@@ -9,6 +9,7 @@
 #include "esc/base/quantity.h"
 #include "esc/base/wall_clock.h"
 #include "esc/client/growth.h"
+#include "esc/client/partition_sizes.h"
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/describe_log_dirs.h"
 #include "esc/wire/api/list_offsets.h"
@@ -28,39 +29,70 @@ constexpr std::size_t kTopicsShown = 20;
 
 struct TopicDisk {
   std::string name;
-  std::int64_t bytes = 0;  // on one node
+  std::int64_t bytes = 0;  // of one replica of each partition
   Growth growth;
 };
 
-// Every node has every partition: the one that holds most speaks for all.
-Result<std::map<std::string, std::int64_t>> measure_topics(const ClusterReport& report, Deadline deadline) {
-  std::map<std::string, std::int64_t> most;
-  Result<std::map<std::string, std::int64_t>> failure = fail(Errc::timeout, "no node is reachable");
-  bool answered = false;
+using TopicBytes = std::map<std::string, std::int64_t>;
+
+struct StoredBytes {
+  TopicBytes once;  // counts the largest replica of each partition
+  std::map<std::int32_t, TopicBytes> by_node;
+};
+
+TopicBytes sum_partitions(const client::PartitionSizes& sizes) {
+  TopicBytes sums;
+  for (const auto& [name, partitions] : sizes) {
+    for (const auto& [index, bytes] : partitions) sums[name] += bytes;
+  }
+  return sums;
+}
+
+Result<StoredBytes> measure_topics(const ClusterReport& report, Deadline deadline) {
+  Error failure{Errc::timeout, "no node is reachable"};
+  client::PartitionSizes largest;
+  std::map<std::int32_t, client::PartitionSizes> by_node;
   for (const NodeReport& node : report.nodes) {
     if (!node.answered()) continue;
     auto client = connect_to(node.address, deadline);
-    if (!client) {
-      failure = std::unexpected(client.error());
-      continue;
-    }
-    const auto reply = client->call<wire::DescribeLogDirsResponse>(wire::DescribeLogDirsRequest{});
+    const auto reply = client ? client->call<wire::DescribeLogDirsResponse>(wire::DescribeLogDirsRequest{})
+                              : std::unexpected(client.error());
     if (!reply) {
-      failure = std::unexpected(reply.error());
+      failure = reply.error();
       continue;
     }
-    answered = true;
-    std::map<std::string, std::int64_t> here;
-    for (const auto& directory : reply->message.results) {
-      for (const auto& topic : directory.topics) {
-        for (const auto& partition : topic.partitions)
-          here[std::string(topic.name)] += partition.partition_size;
-      }
-    }
-    for (const auto& [name, bytes] : here) most[name] = std::max(most[name], bytes);
+    client::merge_sizes(reply->message, largest);
+    client::merge_sizes(reply->message, by_node[node.id]);
   }
-  if (!answered) return failure;
-  return most;
+  if (by_node.empty()) return std::unexpected(std::move(failure));
+  StoredBytes stored{.once = sum_partitions(largest), .by_node = {}};
+  for (auto& [node, sizes] : by_node) {
+    // A replica that is behind will catch up.
+    for (auto& [name, partitions] : sizes) {
+      for (auto& [index, bytes] : partitions) bytes = largest[name][index];
+    }
+    stored.by_node[node] = sum_partitions(sizes);
+  }
+  return stored;
+}
+
+// Assumes that each partition grows in proportion to its size.
+std::optional<double> days_left(const NodeReport& node, const std::vector<TopicDisk>& topics,
+                                const StoredBytes& stored) {
+  const auto own = stored.by_node.find(node.id);
+  std::vector<Growth> growths;
+  for (const TopicDisk& topic : topics) {
+    double share = 1;
+    if (own != stored.by_node.end() && topic.bytes > 0) {
+      const auto found = own->second.find(topic.name);
+      share = found == own->second.end()
+                  ? 0
+                  : static_cast<double>(found->second) / static_cast<double>(topic.bytes);
+    }
+    growths.push_back(
+        {topic.growth.bytes * share, topic.growth.bytes_per_day * share, topic.growth.bytes_max * share});
+  }
+  return days_until_full(growths, static_cast<double>(node.disk_free_bytes));
 }
 
 struct Retention {
@@ -135,8 +167,8 @@ Growth measure_growth(const TopicDisk& topic, const GrowthOffsets& offsets, cons
 }
 
 // The largest first.
-Result<std::vector<TopicDisk>> evaluate_topics(const std::map<std::string, std::int64_t>& sizes,
-                                               const std::string& address, Deadline deadline) {
+Result<std::vector<TopicDisk>> evaluate_topics(const TopicBytes& sizes, const std::string& address,
+                                               Deadline deadline) {
   std::vector<std::string> filled;
   for (const auto& [name, bytes] : sizes) {
     if (bytes > 0) filled.push_back(name);
@@ -171,13 +203,11 @@ std::span<const wire::NodeStatusResponse::Disk> disks_of_logs(const NodeReport& 
   return node.told->message.disks.subspan(1);
 }
 
-Json disk_json(const ClusterReport& report, const std::vector<TopicDisk>& topics,
-               std::span<const Growth> growths) {
+Json disk_json(const ClusterReport& report, const std::vector<TopicDisk>& topics, const StoredBytes& stored) {
   Json nodes = Json::array();
   for (const NodeReport& node : report.nodes) {
     const bool known = node.disk_bytes > 0;
-    const auto days =
-        known ? days_until_full(growths, static_cast<double>(node.disk_free_bytes)) : std::optional<double>();
+    const auto days = known ? days_left(node, topics, stored) : std::optional<double>();
     Json json = Json::object();
     json.set("node", node.id).set("disk_bytes", known ? Json(node.disk_bytes) : Json());
     json.set("free_bytes", known ? Json(node.disk_free_bytes) : Json());
@@ -196,7 +226,7 @@ Json disk_json(const ClusterReport& report, const std::vector<TopicDisk>& topics
 }
 
 std::string disk_text(const ClusterReport& report, const std::vector<TopicDisk>& topics,
-                      std::span<const Growth> growths) {
+                      const StoredBytes& stored) {
   using enum Table::Align;
   Table nodes({{"NODE", right}, {"DISK", right}, {"FREE", right}, {"FULL", left}});
   for (const NodeReport& node : report.nodes) {
@@ -205,7 +235,7 @@ std::string disk_text(const ClusterReport& report, const std::vector<TopicDisk>&
                  node.answered() ? "not reported by this node's release" : "UNREACHABLE"});
       continue;
     }
-    const auto days = days_until_full(growths, static_cast<double>(node.disk_free_bytes));
+    const auto days = days_left(node, topics, stored);
     const Tone tone = !days || *days > 30 ? Tone::plain : *days > 7 ? Tone::doubtful : Tone::bad;
     nodes.add({std::to_string(node.id), size_text(node.disk_bytes), size_text(node.disk_free_bytes),
                when_full(days)},
@@ -228,7 +258,7 @@ std::string disk_text(const ClusterReport& report, const std::vector<TopicDisk>&
     text += fmt::format("{} smaller topics use {} in total. To see them, run esctl topic list.\n",
                         topics.size() - shown, size_text(others));
   }
-  return text + "SIZE is per node. Every node stores every partition.\n";
+  return text + "SIZE counts one replica of each partition.\n";
 }
 
 }  // namespace
@@ -239,14 +269,12 @@ Status cluster_disk(const Options& options) {
   if (!report) return std::unexpected(report.error());
   const auto sizes = measure_topics(*report, deadline);
   if (!sizes) return std::unexpected(sizes.error());
-  const auto topics = evaluate_topics(*sizes, report->reported_by, deadline);
+  const auto topics = evaluate_topics(sizes->once, report->reported_by, deadline);
   if (!topics) return std::unexpected(topics.error());
-  std::vector<Growth> growths;
-  for (const TopicDisk& topic : *topics) growths.push_back(topic.growth);
   if (options.output == Output::json) {
-    fmt::print("{}\n", disk_json(*report, *topics, growths).text());
+    fmt::print("{}\n", disk_json(*report, *topics, *sizes).text());
   } else {
-    fmt::print("{}", disk_text(*report, *topics, growths));
+    fmt::print("{}", disk_text(*report, *topics, *sizes));
   }
   return {};
 }

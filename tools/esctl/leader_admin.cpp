@@ -1,5 +1,6 @@
 // topic lead, cluster balance: which node leads.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -23,7 +24,7 @@ constexpr std::int8_t kPreferred = 0;
 
 struct Wanted {
   std::vector<std::int32_t> partitions;
-  std::vector<std::int32_t> nodes;  // all of the cluster, who shall lead first
+  std::vector<std::vector<std::int32_t>> replicas;  // of each of these partitions, with the new leader first
 };
 
 Result<Wanted> find_wanted(Client& client, const TopicLeadOptions& lead) {
@@ -40,25 +41,36 @@ Result<Wanted> find_wanted(Client& client, const TopicLeadOptions& lead) {
     if (!lead.partitions.empty() && std::ranges::find(lead.partitions, index) == lead.partitions.end())
       continue;
     wanted.partitions.push_back(index);
-    if (wanted.nodes.empty()) wanted.nodes = {partition.replica_nodes.begin(), partition.replica_nodes.end()};
+    wanted.replicas.emplace_back(partition.replica_nodes.begin(), partition.replica_nodes.end());
   }
   if (wanted.partitions.empty() ||
       (!lead.partitions.empty() && wanted.partitions.size() != lead.partitions.size()))
     return fail(Errc::not_found, fmt::format("no such partition: topic {} has {} partitions, numbered from 0",
                                              lead.topic, found.partitions.size()));
-  const auto node = std::ranges::find(wanted.nodes, lead.node);
-  if (node == wanted.nodes.end())
-    return fail(Errc::not_found,
-                fmt::format("there is no node {}. To see all nodes, run esctl node list", lead.node));
-  std::rotate(wanted.nodes.begin(), node, node + 1);
+  const auto& brokers = reply->message.brokers;
+  const bool is_listed =
+      std::ranges::any_of(brokers, [&](const auto& broker) { return broker.node_id == lead.node; });
+  for (std::size_t i = 0; i < wanted.replicas.size(); ++i) {
+    std::vector<std::int32_t>& nodes = wanted.replicas[i];
+    const auto node = std::ranges::find(nodes, lead.node);
+    if (node == nodes.end() && is_listed)
+      return fail(Errc::invalid_argument,
+                  fmt::format("node {} has no replica of partition {}. Choose one of the nodes {}", lead.node,
+                              wanted.partitions[i], fmt::join(nodes, ",")));
+    if (node == nodes.end())
+      return fail(Errc::not_found,
+                  fmt::format("there is no node {}. To see all nodes, run esctl node list", lead.node));
+    std::rotate(nodes.begin(), node, node + 1);
+  }
   return wanted;
 }
 
 Status choose_leader(Client& client, const TopicLeadOptions& lead, const Wanted& wanted,
                      std::int32_t timeout_ms) {
   std::vector<Reassignment::Partition> partitions;
-  for (const std::int32_t index : wanted.partitions)
-    partitions.push_back({.partition_index = index, .replicas = wire::Array<std::int32_t>(wanted.nodes)});
+  for (std::size_t i = 0; i < wanted.partitions.size(); ++i)
+    partitions.push_back(
+        {.partition_index = wanted.partitions[i], .replicas = wire::Array<std::int32_t>(wanted.replicas[i])});
   const Reassignment::Topic topic{.name = lead.topic, .partitions = partitions};
   Reassignment request;
   request.timeout_ms = timeout_ms;

@@ -63,9 +63,13 @@ Status alter(const Options& options, const std::string& what, const Request& req
 struct Listed {
   wire::DescribeNodesResponse::Node node;
   std::string state;
-  std::size_t votes = 0;   // in how many groups
-  std::size_t learns = 0;  // likewise
+  // These are numbers of Raft groups.
+  std::size_t placed = 0;  // those in which the node is a voter or is to become one
+  std::size_t votes = 0;
+  std::size_t learns = 0;
   std::size_t leads = 0;
+
+  [[nodiscard]] bool has_joined() const { return votes == placed; }
 };
 
 bool names(const std::vector<std::int32_t>& members, std::int32_t node) {
@@ -79,6 +83,8 @@ void count_groups(const ClusterReport& report, Listed& listed) {
     const NodeReport* const reporter = leader != nullptr ? leader : report.newest_of(group);
     if (reporter == nullptr) continue;
     const GroupReport& told = reporter->groups[group];
+    listed.placed +=
+        told.is_placed_on(listed.node.node_id) || names(told.voters, listed.node.node_id) ? 1 : 0;
     listed.votes += names(told.voters, listed.node.node_id) ? 1 : 0;
     listed.learns += names(told.learners, listed.node.node_id) ? 1 : 0;
     listed.leads += leader != nullptr && leader->id == listed.node.node_id ? 1 : 0;
@@ -91,9 +97,7 @@ std::string state_of(const ClusterReport& report, const Listed& listed) {
   if (listed.node.leaving) return answers ? "leaving" : "leaving, NO ANSWER";
   if (!answers) return "NO ANSWER";
   // A single node is a member of its groups without saying so to anybody.
-  return listed.votes == report.groups()    ? "up"
-         : listed.votes + listed.learns > 0 ? "joining"
-                                            : "not taken in";
+  return listed.has_joined() ? "up" : listed.votes + listed.learns > 0 ? "joining" : "not taken in";
 }
 
 // Returns the table's text for a result of state_of(), whose values are part of the JSON output.
@@ -138,7 +142,7 @@ Json node_json(const Listed& listed) {
   json.set("id", node.node_id).set("state", listed.state).set("gone", node.gone);
   json.set("leaving", node.leaving).set("host", std::string(node.host)).set("port", node.port);
   json.set("peer_host", std::string(node.peer_host)).set("peer_port", node.peer_port);
-  json.set("rack", std::string(node.rack)).set("votes_in", listed.votes);
+  json.set("rack", std::string(node.rack)).set("placed_in", listed.placed).set("votes_in", listed.votes);
   return json.set("learns_in", listed.learns).set("leads", listed.leads);
 }
 
@@ -179,7 +183,7 @@ Status node_list(const Options& options) {
     table.add({std::to_string(node.node_id), client::address_text(node.host, node.port),
                node.peer_host.empty() ? "" : fmt::format("{}:{}", node.peer_host, node.peer_port),
                std::string(node.rack), node_state_text(listed.state),
-               fmt::format("{} of {}", listed.votes, listing->groups), std::to_string(listed.leads)},
+               fmt::format("{} of {}", listed.votes, listed.placed), std::to_string(listed.leads)},
               tone);
   }
   fmt::print("{}", table.text());
@@ -200,16 +204,20 @@ Status node_add(const Options& options, const NodeAddOptions& node) {
     return status;
   const Deadline deadline = options.deadline();
   Progress progress;
+  const char* groups = "all Raft groups";
   while (!node.no_wait) {
     const auto listing = list_nodes(options);
     const Listed* listed = listing ? find(*listing, node.id) : nullptr;
     progress.say(fmt::format("Node {} is joining: voter in {} of {} Raft groups", node.id,
-                             listed == nullptr ? 0 : listed->votes, listing ? listing->groups : 0));
-    if (listed != nullptr && listing->groups > 0 && listed->votes == listing->groups) break;
+                             listed == nullptr ? 0 : listed->votes, listed == nullptr ? 0 : listed->placed));
+    if (listed != nullptr && listed->placed > 0 && listed->has_joined()) {
+      if (listed->placed < listing->groups) groups = "the Raft groups that are placed on all nodes";
+      break;
+    }
     if (Clock::now() >= deadline) {
       const std::string where =
           listed == nullptr ? ""
-                            : fmt::format(" (voter in {} of {} Raft groups)", listed->votes, listing->groups);
+                            : fmt::format(" (voter in {} of {} Raft groups)", listed->votes, listed->placed);
       return fail(Errc::timeout,
                   fmt::format("node {} was added but has not finished joining{}. Check that it is running "
                               "with the same cluster.id and secret, and with cluster.join = true. To follow "
@@ -222,7 +230,7 @@ Status node_add(const Options& options, const NodeAddOptions& node) {
   print_outcome(options, node.id, "added",
                 node.no_wait
                     ? fmt::format("Node {} added. It joins the Raft groups once it is running.", node.id)
-                    : fmt::format("Node {} added. It is a voter in all Raft groups.", node.id));
+                    : fmt::format("Node {} added. It is a voter in {}.", node.id, groups));
   return {};
 }
 

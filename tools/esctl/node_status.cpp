@@ -40,7 +40,13 @@ GroupReport group_report(const wire::NodeStatusResponse::Group& group) {
                      .preferred_leader = group.preferred_leader_id,
                      .peers = {},
                      .voters = {group.voters.begin(), group.voters.end()},
-                     .learners = {group.learners.begin(), group.learners.end()}};
+                     .learners = {group.learners.begin(), group.learners.end()},
+                     .started = group.has_started(),
+                     .absent = group.absent,
+                     .placed_nodes = {group.placed_nodes.begin(), group.placed_nodes.end()},
+                     .former_nodes = {group.former_nodes.begin(), group.former_nodes.end()},
+                     .stored_bytes = group.stored_bytes,
+                     .topic_partitions = group.topic_partitions};
   for (const auto& peer : group.peers)
     report.peers.push_back({peer.node_id, peer.state, peer.match_index, peer.last_contact_ms, peer.behind_ms,
                             peer.position_known()});
@@ -200,7 +206,7 @@ std::size_t ClusterReport::groups() const {
   std::size_t count = 0;
   for (const NodeReport& node : nodes) {
     std::size_t begun = node.groups.size();
-    while (begun > 0 && !node.groups[begun - 1].begun()) --begun;
+    while (begun > 0 && !node.groups[begun - 1].started) --begun;
     count = std::max(count, begun);
   }
   return count;
@@ -250,7 +256,7 @@ const NodeReport* ClusterReport::leader_of(std::size_t group) const {
 const NodeReport* ClusterReport::newest_of(std::size_t group) const {
   const NodeReport* newest = nullptr;
   for (const NodeReport& node : nodes) {
-    if (group >= node.groups.size() || !node.groups[group].begun()) continue;
+    if (group >= node.groups.size() || !node.groups[group].started || node.groups[group].absent) continue;
     if (newest == nullptr || node.groups[group].last > newest->groups[group].last) newest = &node;
   }
   return newest;
@@ -300,7 +306,8 @@ bool caught_up(const ClusterReport& report) {
     const NodeReport* leader = report.leader_of(group);
     if (leader == nullptr || !leader->groups[group].serving) return false;
     const GroupReport& lead = leader->groups[group];
-    if (lead.peers.size() + 1 != report.nodes.size()) return false;
+    const std::size_t replicas = lead.placed_nodes.empty() ? report.nodes.size() : lead.placed_nodes.size();
+    if (lead.peers.size() + 1 != replicas) return false;
     for (const PeerReport& peer : lead.peers) {
       if (peer.state != kReplicating || peer.match + kHealthyEntriesBehind < lead.last) return false;
       if (peer.last_contact_ms < 0 || peer.last_contact_ms > kHealthyContactMs) return false;

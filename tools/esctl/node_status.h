@@ -1,6 +1,7 @@
 // Collects the NodeStatus responses of all nodes into one report. "Group" means Raft group in this file.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -39,10 +40,16 @@ struct GroupReport {
   std::vector<PeerReport> peers;       // reported only by the leader
   std::vector<std::int32_t> voters;
   std::vector<std::int32_t> learners;
+  bool started = false;  // one that is added after bootstrap starts when all nodes have opened it
+  bool absent = false;   // the Raft group has moved, and this node has no replica
+  std::vector<std::int32_t> placed_nodes;  // empty selects all nodes
+  std::vector<std::int32_t> former_nodes;  // empty unless the Raft group is moving
+  std::int64_t stored_bytes = -1;
+  std::int32_t topic_partitions = -1;
 
-  // Returns whether the Raft group has started. One that is added after bootstrap starts when all nodes have
-  // opened it.
-  [[nodiscard]] bool begun() const { return term > 0 || !voters.empty(); }
+  [[nodiscard]] bool is_placed_on(std::int32_t node) const {
+    return placed_nodes.empty() || std::ranges::count(placed_nodes, node) > 0;
+  }
 };
 
 struct NodeReport {

@@ -161,8 +161,10 @@ Status topic_create(const Options& options, const TopicCreateOptions& asked) {
                                         answer.error_message.value_or("")));
   }
   if (!existed && topic.replication_factor > 0 && answer.replication_factor > topic.replication_factor)
-    fmt::print(stderr, "esctl: the replication factor is {}, because every node stores every partition\n",
-               answer.replication_factor);
+    fmt::print(
+        stderr,
+        "esctl: the replication factor is {}, because each partition is on all nodes of its Raft group\n",
+        answer.replication_factor);
   // The response has no count if the user lacks DescribeConfigs on the topic.
   const std::int32_t partitions = answer.num_partitions >= 0 ? answer.num_partitions : topic.partitions;
   print_created(options, topic, existed ? -1 : partitions, existed);

@@ -10,6 +10,7 @@
 #include "commands.h"
 #include "descriptions.h"
 #include "esc/base/moment.h"
+#include "esc/client/partition_sizes.h"
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/describe_log_dirs.h"
 #include "esc/wire/api/list_offsets.h"
@@ -59,23 +60,41 @@ Offsets offsets_of_topic(const TopicOffsets& all, const Topic& topic) {
   return offsets;
 }
 
-// What the partitions take on the node that is asked, which has them all; without an answer empty.
-using Sizes = std::map<std::string, std::map<std::int32_t, std::int64_t>>;
-Sizes fetch_sizes(Client& client) {
-  Sizes sizes;
-  const auto authorization =
-      client.call<wire::DescribeClusterResponse>(client::authorized_operations_request());
-  if (!authorization || !client::may_describe_cluster(authorization->message)) return sizes;
-  const auto reply = client.call<wire::DescribeLogDirsResponse>(wire::DescribeLogDirsRequest{});
-  if (!reply) return sizes;
-  for (const auto& directory : reply->message.results) {
-    for (const auto& topic : directory.topics) {
-      for (const auto& partition : topic.partitions)
-        sizes[std::string(topic.name)][partition.partition_index] = partition.partition_size;
-    }
+using Sizes = client::PartitionSizes;
+
+// Finds the sizes of partitions. They remain unknown if the user may not describe the cluster.
+class SizeLookup {
+ public:
+  explicit SizeLookup(Client& client) {
+    const auto cluster = client.call<wire::DescribeClusterResponse>(client::authorized_operations_request());
+    if (!cluster || !client::may_describe_cluster(cluster->message)) return;
+    add_sizes(client);
+    for (const auto& broker : cluster->message.brokers)
+      unasked_.push_back(client::address_text(broker.host, broker.port));
   }
-  return sizes;
-}
+
+  // Asks further nodes while a partition of these topics is missing.
+  const Sizes& of(std::span<const Topic> topics) {
+    const auto is_complete = [this](const Topic& topic) {
+      const auto found = sizes_.find(std::string(topic.name.value_or("")));
+      return (found == sizes_.end() ? 0 : found->second.size()) >= topic.partitions.size();
+    };
+    for (; !unasked_.empty() && !std::ranges::all_of(topics, is_complete); unasked_.pop_back()) {
+      if (auto node = connect_to(unasked_.back(), Deadline::clock::now() + std::chrono::seconds(2)))
+        add_sizes(*node);
+    }
+    return sizes_;
+  }
+
+ private:
+  void add_sizes(Client& node) {
+    if (const auto reply = node.call<wire::DescribeLogDirsResponse>(wire::DescribeLogDirsRequest{}))
+      client::merge_sizes(reply->message, sizes_);
+  }
+
+  Sizes sizes_;
+  std::vector<std::string> unasked_;
+};
 
 // -1: unknown.
 std::int64_t size_of(const Sizes& sizes, const Topic& topic) {
@@ -187,12 +206,13 @@ std::string describe_text(const Description& description) {
 }
 
 // Describes some topics with a fixed number of requests. The errors of single topics go to `failures`.
-Status describe_topics(Session& session, const std::vector<std::string>& names, const Sizes& sizes,
+Status describe_topics(Session& session, const std::vector<std::string>& names, SizeLookup& lookup,
                        Descriptions& out, Status& failures) {
   const auto metadata = session.metadata(names);
   if (!metadata) return std::unexpected(metadata.error());
   if (metadata->message.topics.size() != names.size())
     return fail(Errc::corruption, "the response does not include the topic");
+  const Sizes& sizes = lookup.of(metadata->message.topics);
   const TopicMaps leaders = leaders_in(metadata->message);
   const auto configs = fetch_configs(session, leaders);
   if (!configs) return std::unexpected(configs.error());
@@ -233,7 +253,8 @@ Status topic_list(const Options& options, bool internal) {
   if (!internal)
     std::erase_if(topics, [](const Topic& topic) { return topic.name.value_or("").starts_with("__"); });
   std::ranges::sort(topics, {}, &Topic::name);
-  const Sizes sizes = fetch_sizes(*client);
+  SizeLookup lookup(*client);
+  const Sizes& sizes = lookup.of(topics);
   if (options.output == Output::json) {
     Json list = Json::array();
     for (const Topic& topic : topics) {
@@ -263,7 +284,7 @@ Status topic_describe(const Options& options, const NameSelection& selection) {
   if (!names) return std::unexpected(names.error());
   const auto client = session.any();
   if (!client) return std::unexpected(client.error());
-  const Sizes sizes = fetch_sizes(**client);
+  SizeLookup sizes(**client);
   Descriptions out(options, selection);
   Status status;
   for (const auto& part : in_parts(*names, kTopicsPerDescription)) {

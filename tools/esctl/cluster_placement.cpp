@@ -1,0 +1,214 @@
+// cluster placement, cluster move: the nodes that have the replicas of each Raft group.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <thread>
+#include <utility>
+
+#include "cluster_client.h"
+#include "commands.h"
+#include "esc/base/quantity.h"
+#include "esc/wire/api/move_replicas.h"
+#include "json.h"
+#include "node_status.h"
+#include "outcome.h"
+#include "table.h"
+
+namespace esc::esctl {
+
+namespace {
+
+using NodeIds = std::vector<std::int32_t>;
+
+struct GroupPlacement {
+  std::size_t group = 0;
+  NodeIds nodes{};  // all nodes of the cluster if `on_all_nodes`
+  bool on_all_nodes = true;
+  NodeIds former{};  // empty unless the Raft group is moving
+  std::int32_t leader = -1;
+  NodeIds voters{};
+  std::int64_t partitions = -1;
+  std::int64_t bytes = -1;  // of the leader's replica
+  // The bytes on each placed node that is not a voter yet, and -1 for each placed node that does not respond.
+  std::map<std::int32_t, std::int64_t> copies{};
+};
+
+// The controller has the newest catalog.
+const GroupReport* newest_placement(const ClusterReport& report, std::size_t group) {
+  const NodeReport* const controller = report.leader_of(0);
+  if (controller != nullptr && group < controller->groups.size()) return &controller->groups[group];
+  const auto any = std::ranges::find_if(
+      report.nodes, [group](const NodeReport& node) { return group < node.groups.size(); });
+  return any == report.nodes.end() ? nullptr : &any->groups[group];
+}
+
+GroupPlacement placement_of(const ClusterReport& report, std::size_t group) {
+  GroupPlacement placement{.group = group};
+  if (const GroupReport* const known = newest_placement(report, group)) {
+    placement.nodes = known->placed_nodes;
+    placement.former = known->former_nodes;
+    placement.partitions = known->topic_partitions;
+  }
+  placement.on_all_nodes = placement.nodes.empty();
+  if (placement.on_all_nodes)
+    std::ranges::transform(report.nodes, std::back_inserter(placement.nodes), &NodeReport::id);
+  const NodeReport* const leader = report.leader_of(group);
+  if (leader == nullptr) return placement;
+  const GroupReport& lead = leader->groups[group];
+  placement.leader = leader->id;
+  placement.voters = lead.voters.empty() ? NodeIds{leader->id} : lead.voters;
+  placement.bytes = lead.stored_bytes;
+  for (const NodeReport& node : report.nodes) {
+    if (std::ranges::count(placement.nodes, node.id) == 0) continue;
+    if (group >= node.groups.size())
+      placement.copies[node.id] = -1;
+    else if (std::ranges::count(placement.voters, node.id) == 0)
+      placement.copies[node.id] = std::max<std::int64_t>(node.groups[group].stored_bytes, 0);
+  }
+  return placement;
+}
+
+std::string ids_text(const NodeIds& nodes) {
+  return fmt::format("{}", fmt::join(nodes, ","));
+}
+
+std::string progress_text(const GroupPlacement& placement) {
+  std::vector<std::string> parts;
+  if (!placement.former.empty()) parts.push_back("moving from " + ids_text(placement.former));
+  if (placement.leader < 0) parts.emplace_back("no leader");
+  for (const auto& [node, bytes] : placement.copies) {
+    parts.push_back(bytes < 0 ? fmt::format("node {} is unreachable", node)
+                              : fmt::format("node {} has {}", node, size_text(bytes)));
+  }
+  return parts.empty() ? "placed" : fmt::format("{}", fmt::join(parts, "; "));
+}
+
+Json ids_json(const NodeIds& nodes) {
+  Json json = Json::array();
+  for (const std::int32_t node : nodes) json.push(node);
+  return json;
+}
+
+Json placement_json(const GroupPlacement& placement) {
+  Json copies = Json::array();
+  for (const auto& [node, bytes] : placement.copies)
+    copies.push(Json::object().set("node", node).set("bytes", json_or_null(bytes)));
+  Json json = Json::object();
+  json.set("group", placement.group).set("nodes", ids_json(placement.nodes));
+  json.set("on_all_nodes", placement.on_all_nodes).set("leader", json_or_null(placement.leader));
+  json.set("voters", ids_json(placement.voters)).set("partitions", json_or_null(placement.partitions));
+  json.set("bytes", json_or_null(placement.bytes)).set("moving", !placement.former.empty());
+  return json.set("former_nodes", ids_json(placement.former)).set("copies", std::move(copies));
+}
+
+Result<GroupPlacement> look_up_placement(const Options& options, std::int32_t group) {
+  const auto report = report_cluster(options.addresses(), options.deadline());
+  if (!report) return std::unexpected(report.error());
+  if (std::cmp_greater_equal(group, report->groups()))
+    return fail(Errc::not_found,
+                fmt::format("there is no Raft group {}. To see all, run esctl cluster placement", group));
+  return placement_of(*report, static_cast<std::size_t>(group));
+}
+
+// Returns the nodes for the request, in which an empty list selects all.
+Result<NodeIds> move_target(const Options& options, const MoveOptions& move, const GroupPlacement& now) {
+  if (move.cancels) {
+    if (now.former.empty())
+      return fail(Errc::invalid_argument, fmt::format("Raft group {} is not moving", move.group));
+    const auto report = report_cluster(options.addresses(), options.deadline());
+    if (!report) return std::unexpected(report.error());
+    return now.former.size() == report->nodes.size() ? NodeIds() : now.former;
+  }
+  const bool shrinks = move.group > 0 && move.nodes.size() >= 3 && move.nodes.size() < now.nodes.size();
+  if (shrinks && !move.confirmed &&
+      !confirm_at_terminal(fmt::format("Reduce the replicas of Raft group {} from {} to {}?", move.group,
+                                       now.nodes.size(), move.nodes.size())))
+    return fail(Errc::busy, "nothing was changed");
+  return move.nodes;
+}
+
+Status request_move(const Options& options, std::int32_t group, const NodeIds& nodes) {
+  auto client = connect_controller(options.addresses(), options.deadline());
+  if (!client) return std::unexpected(client.error());
+  const auto reply = client->call<wire::MoveReplicasResponse>(
+      wire::MoveReplicasRequest{.raft_group = group, .nodes = nodes});
+  if (!reply) return std::unexpected(reply.error());
+  if (reply->message.error_code == wire::ErrorCode::none) return {};
+  return std::unexpected(server_error(fmt::format("cannot move Raft group {}", group),
+                                      reply->message.error_code, reply->message.error_message));
+}
+
+// A copy may take hours, so the timeout starts again whenever the move advances.
+Result<GroupPlacement> await_move(const Options& options, std::int32_t group, const NodeIds& target) {
+  Deadline deadline = options.deadline();
+  GroupPlacement last;
+  for (Progress progress;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+    if (auto now = look_up_placement(options, group)) {
+      const bool is_target =
+          now->on_all_nodes ? target.empty() : std::ranges::is_permutation(now->nodes, target);
+      if (is_target && now->former.empty() && now->leader >= 0) return now;
+      if (now->voters != last.voters || now->copies != last.copies) deadline = options.deadline();
+      last = std::move(*now);
+      progress.say(fmt::format("Raft group {} ({}): {}", group, size_text(last.bytes), progress_text(last)));
+    }
+    if (std::chrono::steady_clock::now() < deadline) continue;
+    return fail(Errc::timeout,
+                fmt::format("Raft group {} has not reached its new nodes yet ({}). The move continues in the "
+                            "background. To follow it, run esctl cluster placement",
+                            group, progress_text(last)));
+  }
+}
+
+}  // namespace
+
+Status cluster_placement(const Options& options) {
+  const auto report = report_cluster(options.addresses(), options.deadline());
+  if (!report) return std::unexpected(report.error());
+  using enum Table::Align;
+  Table table({{"RAFT GROUP", right},
+               {"NODES", left},
+               {"LEADER", right},
+               {"PARTITIONS", right},
+               {"SIZE", right},
+               {"STATE", left}});
+  Json groups = Json::array();
+  for (std::size_t group = 0; group < report->groups(); ++group) {
+    const GroupPlacement each = placement_of(*report, group);
+    groups.push(placement_json(each));
+    table.add({std::to_string(group), each.on_all_nodes ? "all" : ids_text(each.nodes),
+               each.leader < 0 ? "none" : std::to_string(each.leader),
+               each.partitions < 0 ? "" : std::to_string(each.partitions), size_text(each.bytes),
+               progress_text(each)},
+              each.leader < 0       ? Tone::bad
+              : each.former.empty() ? Tone::plain
+                                    : Tone::doubtful);
+  }
+  if (options.output == Output::json)
+    fmt::print("{}\n", Json::object().set("groups", std::move(groups)).text());
+  else
+    fmt::print("{}", table.text());
+  return {};
+}
+
+Status cluster_move(const Options& options, const MoveOptions& move) {
+  const auto before = look_up_placement(options, move.group);
+  if (!before) return std::unexpected(before.error());
+  const auto target = move_target(options, move, *before);
+  if (!target) return std::unexpected(target.error());
+  if (Status status = request_move(options, move.group, *target); !status) return status;
+  const auto after =
+      move.no_wait ? look_up_placement(options, move.group) : await_move(options, move.group, *target);
+  if (!after) return std::unexpected(after.error());
+  if (options.output == Output::json) {
+    fmt::print("{}\n", placement_json(*after).text());
+  } else {
+    fmt::print("Raft group {} is {} {}.\n", move.group, after->former.empty() ? "on" : "moving to",
+               after->on_all_nodes ? "all nodes" : "nodes " + ids_text(after->nodes));
+  }
+  return {};
+}
+
+}  // namespace esc::esctl
