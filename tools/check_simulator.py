@@ -15,6 +15,7 @@ SEEDS_FORCED = 400          # the first of the fresh seeds again, with a majorit
 SEEDS_UPGRADED = 300        # and again, with nodes that are upgraded and downgraded
 SEEDS_LANES = 100           # and again, each twice, with the datagram path between the nodes
 SEEDS_SECURED = 100         # and again, with users whose permissions are revoked and restored
+SEEDS_MOVES = 150           # and again, with Raft groups that move between five nodes
 SEEDS_JUNK = 100            # and again, with junk in new and freed memory, which is five times as slow
 
 
@@ -64,6 +65,7 @@ def run_simulator(runner: Runner) -> Outcome:
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_UPGRADED), "--once", "--upgraded"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_SECURED), "--once", "--secured"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_LANES), "--lanes"),
+        lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_MOVES), "--once", "--moves"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_JUNK), "--once", env={"MALLOC_CONF": "junk:true"}),
         lambda: run_seeds(runner, RELEASE, SEEDS_TWICE),
         lambda: run_seeds(runner, RELEASE, SEEDS_ONCE, "--once"),

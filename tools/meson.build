@@ -7,6 +7,7 @@ esctl_sources = [configure_file(input: 'esctl/completion_scripts.cpp.in', output
 esctl_sources += files(
   'esctl/acl_admin.cpp', 'esctl/acl_import.cpp', 'esctl/acl_line.cpp', 'esctl/acl_words.cpp', 'esctl/administrator.cpp', 'esctl/canary.cpp',
   'esctl/certificate_authority.cpp', 'esctl/client.cpp', 'esctl/cluster_client.cpp', 'esctl/cluster_groups.cpp', 'esctl/cluster_line.cpp',
+  'esctl/cluster_placement.cpp',
   'esctl/cluster_status.cpp', 'esctl/cluster_upgrade.cpp', 'esctl/command_line.cpp', 'esctl/config_admin.cpp', 'esctl/config_line.cpp',
   'esctl/connection_settings.cpp', 'esctl/context_admin.cpp', 'esctl/context_line.cpp', 'esctl/context_store.cpp', 'esctl/debug_bundle.cpp',
   'esctl/debug_line.cpp', 'esctl/dev.cpp', 'esctl/disk_view.cpp', 'esctl/drill.cpp', 'esctl/drill_check.cpp', 'esctl/drill_writer.cpp',
@@ -34,6 +35,7 @@ escsim_library_sources = files(
   'escsim/group_member.cpp', 'escsim/growth.cpp', 'escsim/authenticating_producer.cpp', 'escsim/host.cpp', 'escsim/idempotent_producer.cpp', 'escsim/compacted_producer.cpp', 'escsim/lag_watcher.cpp',
   'escsim/model.cpp', 'escsim/node_operator.cpp', 'escsim/acl_administrator.cpp', 'escsim/injected_bugs.cpp', 'escsim/producer.cpp',
   'escsim/report_checks.cpp', 'escsim/rot.cpp', 'escsim/scenario.cpp',
+  'escsim/move_checks.cpp', 'escsim/replica_mover.cpp',
   'escsim/raft_group_adder.cpp', 'escsim/simulation.cpp', 'escsim/topic_recreator.cpp', 'escsim/upgrader.cpp')
 # The simulator is a library, which escsim and tests/failover both link.
 escsim_needs = [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_fmt, threads]

@@ -79,7 +79,11 @@ void CompactedProducer::put() {
 }
 
 void CompactedProducer::check(const std::vector<std::unique_ptr<Host>>& hosts) const {
-  for (const auto& host : hosts) check(*host);
+  for (const auto& host : hosts) {
+    const catalog::Topic* const topic =
+        host->shards().front()->broker().context().cluster().catalog().find(kTable);
+    if (topic == nullptr || host->is_placed(topic->partitions.front().group)) check(*host);
+  }
 }
 
 void CompactedProducer::check(const Host& host) const {

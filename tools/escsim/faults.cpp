@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "move_checks.h"
+
 namespace esc::escsim {
 namespace {
 
@@ -467,6 +469,7 @@ std::string unsettled(const Scenario& scenario, const std::vector<std::unique_pt
                       const Host* but_for) {
   if (scenario.nodes == 1) return {};
   for (std::uint32_t id = 0; id < scenario.groups; ++id) {
+    if (std::string why = unfinished_move(hosts, RaftGroupId(id)); !why.empty()) return why;
     const bool settled = std::ranges::any_of(hosts, [&](const auto& host) {
       const replica::RaftGroup* const group = host->group(RaftGroupId(id));
       if (group == nullptr || !group->leading()) return false;
@@ -474,6 +477,7 @@ std::string unsettled(const Scenario& scenario, const std::vector<std::unique_pt
       const raft::Configuration& members = core.configuration();
       return core.configurations().current_index() <= core.commit_index() &&
              std::ranges::all_of(hosts, [&](const auto& member) {
+               if (!member->is_placed(RaftGroupId(id))) return !members.contains(member->node());
                const raft::Incarnation shown = member->incarnation(RaftGroupId(id));
                return member.get() == but_for ||
                       (shown != raft::Incarnation(0) && members.is_voter(member->node()) &&

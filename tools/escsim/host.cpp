@@ -260,6 +260,7 @@ void Host::after_step(std::uint32_t core) {
   node_->release_recovered();
   // Also of a node that has just failed: what it acknowledged before is on its way.
   for (const auto& group : shards()[core]->groups()) observe_group(*group);
+  observe_closed_replicas();
   // Raft would get over it.
   if (shards()[core]->datagram_metrics().broken.value() > 0)
     world_.model.fail(fmt::format("{} received invalid data on a link with a datagram path", name_));
@@ -513,6 +514,7 @@ void Host::observe_group(replica::RaftGroup& group) {
   seen.term = core.term();
   seen.leading = group.leading();
   const bool led_before = core.is_leader() && seen.led == core.term();
+  observe_members(group, seen);
   observe_log(group);
   const Index commit = group.commit_index();
   const raft::Configuration before = std::exchange(seen.members, core.configuration());

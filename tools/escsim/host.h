@@ -154,6 +154,9 @@ class Host {
     return node_->shards();
   }
   [[nodiscard]] replica::RaftGroup* group(RaftGroupId id) const;
+  // These two reflect the catalog that the node has applied. A node that is off knows of no move.
+  [[nodiscard]] Placement placement(RaftGroupId id) const;
+  [[nodiscard]] bool is_placed(RaftGroupId id) const { return placement(id).includes(node()); }
   // Which life of its data of the group the node has shown last; 0: none since its disk was replaced.
   [[nodiscard]] raft::Incarnation incarnation(RaftGroupId id) const;
   [[nodiscard]] std::uint64_t boots() const { return boots_; }
@@ -200,6 +203,9 @@ class Host {
   [[nodiscard]] static View view_of(const replica::RaftGroup& group);
   void observe_segments(const std::string& directory, const replica::Partition& partition);
   void observe_log(replica::RaftGroup& group);
+  struct Seen;
+  void observe_members(const replica::RaftGroup& group, Seen& seen);
+  void observe_closed_replicas();
   void compare_with_promise(const replica::RaftGroup& group);
   void check_repair(const replica::RaftGroup& group);
   [[nodiscard]] bool flip_in_log(const std::string& directory);
@@ -253,6 +259,7 @@ class Host {
     Term term;
     Term led;  // complete as the leader of this term
     raft::Configuration members;
+    Index placement_at_election;  // Placement::since of the newest one that any node had then
     View view;
     Index last;
     Term last_term;

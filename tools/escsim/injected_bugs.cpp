@@ -212,6 +212,27 @@ constexpr InjectedBug of_datagram_paths(std::string_view name, std::string_view 
       .age = Age::datagram_paths};
 }
 
+// A node gets no catalog updates for a while, and leaders change often.
+void move_with_outdated_catalogs(Scenario& s) {
+  s.sever_every = 300 * kMillisecond;
+  s.move_every = 200 * kMillisecond;
+  s.rebalance_after = 200 * kMillisecond;
+  s.stop_every = 500 * kMillisecond;
+  s.down_max = 2;
+}
+
+template <replica::InjectedBug kInjectedBug>
+constexpr InjectedBug of_moves(std::string_view name, std::string_view what, std::uint32_t seeds,
+                               std::string_view sign, void (*surround)(Scenario&) = nullptr) {
+  return {.name = name,
+          .what = what,
+          .seeds = seeds,
+          .apply = [](shard::ShardOptions& options) { switch_on(options, kInjectedBug); },
+          .sign = sign,
+          .age = Age::moves,
+          .surround = surround};
+}
+
 constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
     {"vote_before_durable", "a vote is sent before it is on disk", 600,
      [](shard::ShardOptions& options) {
@@ -671,6 +692,15 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
         "lane_frames_counted", "a duplicated frame is counted in place of a lost one", 60),
     of_datagram_paths<peer::InjectedBug::held_acknowledged>(
         "lane_held_acknowledged", "a datagram message is acknowledged before earlier messages", 60),
+    of_moves<replica::InjectedBug::voter_removed_first>(
+        "voter_removed_first", "a move removes voters before their replacements can vote", 30,
+        "depends on a single voter"),
+    of_moves<replica::InjectedBug::placement_alone_deletes>(
+        "placement_alone_deletes", "a node deletes its replica as soon as a move begins", 30,
+        "in which it is a voter"),
+    of_moves<replica::InjectedBug::new_leader_does_not_ask>(
+        "new_leader_does_not_ask", "a new leader changes the members without checking its placement", 200,
+        "by an outdated placement", move_with_outdated_catalogs),
 });
 
 }  // namespace

@@ -75,6 +75,34 @@ void Model::counted(RaftGroupId group, Index index, Term term, NodeId leader, co
                   leader.value(), index.value(), group.value(), term.value()));
 }
 
+void Model::committed_members(RaftGroupId group, Index commit, const raft::Configuration& members) {
+  Moves& moves = moves_[group];
+  if (commit <= moves.commit) return;
+  moves.commit = commit;
+  moves.members = members;
+  if (members.voters.size() < 2) fail(fmt::format("Raft group {} depends on a single voter", group.value()));
+  check_voters(group);
+}
+
+void Model::replica_closed(RaftGroupId group, raft::Incarnation incarnation) {
+  moves_[group].closed.insert(incarnation);
+  check_voters(group);
+}
+
+void Model::check_voters(RaftGroupId group) {
+  const Moves& moves = moves_[group];
+  for (const NodeId voter : moves.members.voters) {
+    if (moves.closed.contains(moves.members.incarnation_of(voter)))
+      fail(fmt::format("node {} deletes its replica of Raft group {}, in which it is a voter", voter.value(),
+                       group.value()));
+  }
+}
+
+Index Model::newest_placement(RaftGroupId group, Index since) {
+  Index& newest = moves_[group].placement;
+  return newest = std::max(newest, since);
+}
+
 std::uint64_t Model::committed_end(RaftGroupId group) const {
   const auto found = entries_.find(group);
   return found == entries_.end() ? 0 : found->second.size();

@@ -48,6 +48,14 @@ class Model {
   [[nodiscard]] std::uint64_t committed_end(RaftGroupId group) const;
   // Whether a log that ends with this entry has everything that was committed.
   [[nodiscard]] bool is_complete(RaftGroupId group, Term last_term, Index last_index) const;
+  // These three check that a moved Raft group keeps two voters, and that no voter deletes its replica.
+  void committed_members(RaftGroupId group, Index commit, const raft::Configuration& members);
+  void replica_closed(RaftGroupId group, raft::Incarnation incarnation);
+  void replica_open(RaftGroupId group, raft::Incarnation incarnation) {
+    moves_[group].closed.erase(incarnation);
+  }
+  // Returns the highest Placement::since that was passed for the Raft group.
+  [[nodiscard]] Index newest_placement(RaftGroupId group, Index since);
   // A committed batch, as it is stored and served.
   void committed_batch(std::int32_t partition, const wire::BatchView& batch, const std::string& who);
   void set_high_watermark(NodeId node, std::int32_t partition, std::int64_t offset) {
@@ -121,6 +129,7 @@ class Model {
   [[nodiscard]] bool read_numbers(const wire::BatchView& batch, std::vector<std::uint64_t>& numbers);
   void add(std::int32_t partition, const wire::BatchView& batch, const std::string& who);
   void check_partition(std::int32_t partition, std::int64_t end);
+  void check_voters(RaftGroupId group);
 
   std::string failure_;
   struct Entry {
@@ -132,6 +141,13 @@ class Model {
   std::map<std::pair<RaftGroupId, Term>, std::pair<NodeId, std::uint64_t>> leaders_;
   std::map<RaftGroupId, std::vector<Entry>> entries_;  // by index
   std::map<std::pair<RaftGroupId, NodeId>, std::map<Term, Index>> durable_;
+  struct Moves {
+    Index placement;
+    Index commit;
+    raft::Configuration members;  // at `commit`
+    std::set<raft::Incarnation> closed;
+  };
+  std::map<RaftGroupId, Moves> moves_;
   std::map<std::int32_t, Batches> partitions_;
   std::map<std::pair<NodeId, std::int32_t>, std::int64_t> high_watermarks_;
   std::map<TopicId, std::int32_t> passing_;  // the number of the topic's first partition

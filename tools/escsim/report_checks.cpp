@@ -26,6 +26,7 @@ bool describes_node(const catalog::NodeReport& report, const Host& sender) {
   for (RaftGroupId id(0); id.value() < cluster.group_count(); ++id) {
     const replica::RaftGroup* const group = sender.group(id);
     const auto replica = std::ranges::find(report.replicas, id, &catalog::ReportedReplica::group);
+    if (!sender.is_placed(id) && replica == report.replicas.end()) continue;
     if (group == nullptr || replica == report.replicas.end() ||
         replica->incarnation != group->incarnation().value() || replica->core != cluster.group(id).core)
       return false;

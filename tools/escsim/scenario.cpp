@@ -204,6 +204,23 @@ Scenario with_datagram_paths(std::uint64_t seed, std::uint32_t nodes) {
   return s;
 }
 
+// The faults that damage data or restore a copy expect every Raft group on every node.
+Scenario with_moves(std::uint64_t seed, std::uint32_t nodes) {
+  Prng prng = Prng(seed).fork(74);
+  Scenario s = make_scenario(seed, nodes == 0 ? 5 : nodes, Age::newest);
+  if (s.groups == 1) {
+    s.groups = 2;
+    s.frame_arena_bytes *= 2;
+  }
+  s.partitions = std::max(s.partitions, 2);
+  s.rot_every = s.unreadable_every = s.copy_every = s.grows_after = 0;
+  s.move_every = prng.between(100, 1500) * kMillisecond;
+  s.sever_every = maybe_every(prng, kSecond, 4 * kSecond);
+  s.chaos_time = prng.between(3, 6) * kSecond;
+  let_learners_catch_up(s, 2);
+  return s;
+}
+
 // A third of the seeds have a consumer group, so that the others stay as dense as they were.
 std::uint32_t choose_members(Prng prng) {
   return prng.chance(1, 3) ? static_cast<std::uint32_t>(prng.between(2, 4)) : 0;
@@ -250,6 +267,7 @@ void choose_data_path(Scenario& s, const Prng& prng) {
 
 Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if (age == Age::datagram_paths) return with_datagram_paths(seed, nodes);
+  if (age == Age::moves) return with_moves(seed, nodes);
   const bool plain = age == Age::plain;
   const bool sound = age == Age::sound;
   Prng prng = Prng(seed).fork(1);
@@ -355,7 +373,7 @@ std::string Scenario::describe() const {
       "rot={} wall={} fuse={} replace={} down_max={} ambush=1/{}:{}ms operator={} renew={} topics={} "
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
-      "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={}{}",
+      "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={} move={}ms{}",
       nodes, cores, groups, later_groups, partitions, producers, idempotent_producers, event_producers,
       group_members, lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay),
       segment_bytes, ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after),
@@ -367,7 +385,7 @@ std::string Scenario::describe() const {
       topic_changes, rule_changes, ms(unreadable_every), wide_requests, ms(grows_after), ms(forced_after),
       upgrades, forgets, days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after),
       append_time, ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
-      output_compacted, fetch_sessions, racks,
+      output_compacted, fetch_sessions, racks, ms(move_every),
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

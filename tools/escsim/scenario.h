@@ -110,6 +110,7 @@ struct Scenario {
   Nanos sever_every = 0;         // the leader of group 0 and another node lose each other for long
   // All disks but one are lost for good then, and an operator lets that node go on alone; 0: never.
   Nanos forced_after = 0;
+  Nanos move_every = 0;        // an operator moves a Raft group to other nodes
   std::uint32_t down_max = 1;  // nodes down or cut off by faults at a time
 
   // Faults that wait for the worst moment: one in so many elections, truncations and stalls is followed by
@@ -137,6 +138,7 @@ enum class Age : std::uint8_t {
   upgraded,        // with nodes of two releases, in seeds of their own
   secured,         // with changing users and ACLs; uses separate seeds
   datagram_paths,  // the newest, with the datagram path between nodes
+  moves,           // the newest, with five nodes between which Raft groups move
 };
 
 // Those that a flag, or a word in a list of seeds, asks for.
@@ -175,6 +177,7 @@ inline constexpr std::array kAges = {
     AgeName{Age::secured, "secured", "Authenticate users, and revoke and restore their permissions"},
     AgeName{Age::datagram_paths, "lanes",
             "Enable the datagram path, and drop, duplicate, damage and reorder datagrams"},
+    AgeName{Age::moves, "moves", "Move Raft groups between five nodes"},
 };
 
 // The same seed always gives the same scenario. `nodes` 0: the seed decides.

@@ -17,8 +17,10 @@
 #include "host.h"
 #include "jobs.h"
 #include "lag_watcher.h"
+#include "move_checks.h"
 #include "node_operator.h"
 #include "raft_group_adder.h"
+#include "replica_mover.h"
 #include "report_checks.h"
 #include "retention_producer.h"
 #include "topic_recreator.h"
@@ -85,16 +87,17 @@ class Simulation {
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::vector<std::unique_ptr<GroupMember>> members_;
   std::unique_ptr<LagWatcher> watcher_;
-  std::unique_ptr<NodeOperator> operator_;      // may be null
-  std::unique_ptr<TopicRecreator> tenant_;      // likewise
-  std::unique_ptr<Configurer> configurer_;      // likewise
-  std::unique_ptr<Growth> growth_;              // likewise
-  std::unique_ptr<Upgrader> upgrader_;          // likewise
-  std::unique_ptr<CompactedProducer> keeper_;   // likewise
-  std::unique_ptr<RetentionProducer> diarist_;  // likewise
-  std::unique_ptr<AclAdministrator> officer_;   // likewise
-  std::unique_ptr<Jobs> jobs_;                  // likewise
-  std::unique_ptr<RaftGroupAdder> adder_;       // likewise
+  std::unique_ptr<NodeOperator> operator_;       // may be null
+  std::unique_ptr<TopicRecreator> tenant_;       // likewise
+  std::unique_ptr<Configurer> configurer_;       // likewise
+  std::unique_ptr<Growth> growth_;               // likewise
+  std::unique_ptr<Upgrader> upgrader_;           // likewise
+  std::unique_ptr<CompactedProducer> keeper_;    // likewise
+  std::unique_ptr<RetentionProducer> diarist_;   // likewise
+  std::unique_ptr<AclAdministrator> officer_;    // likewise
+  std::unique_ptr<Jobs> jobs_;                   // likewise
+  std::unique_ptr<RaftGroupAdder> adder_;        // likewise
+  std::unique_ptr<ReplicaMover> replica_mover_;  // likewise
   Phase phase_ = Phase::chaos;
   Nanos phase_end_ = 0;
   std::vector<std::uint64_t> acknowledged_at_heal_;
@@ -188,6 +191,8 @@ Simulation::Simulation(const SimulationOptions& options)
   if (++host; scenario_.jobs > 0) jobs_ = std::make_unique<Jobs>(world_, host, prng_, hosts_);
   if (scenario_.later_groups > 0)
     adder_ = std::make_unique<RaftGroupAdder>(world_, kFirstClient - 1, "adder", prng_.fork(5));
+  if (scenario_.move_every > 0)
+    replica_mover_ = std::make_unique<ReplicaMover>(world_, kFirstClient - 2, "placer", prng_.fork(6));
 }
 
 void Simulation::enter(Phase phase, Nanos limit) {
@@ -210,7 +215,7 @@ void Simulation::note_audited() {
 // told.
 bool Simulation::consumers_have_all() const {
   for (std::uint32_t id = 0; id < scenario_.groups; ++id) {
-    for (const replica::Partition* partition : hosts_[0]->group(RaftGroupId(id))->partitions()) {
+    for (const replica::Partition* partition : any_replica(hosts_, RaftGroupId(id))->partitions()) {
       if (partition->identity().topic != kTopic) continue;
       const auto index = static_cast<std::size_t>(partition->identity().index);
       const auto is_behind = [&](const auto& consumer) {
@@ -268,6 +273,7 @@ void Simulation::advance() {
     case Phase::chaos:
       faults_.heal();
       if (operator_ != nullptr) operator_->stop();
+      if (replica_mover_ != nullptr) replica_mover_->stop();
       if (upgrader_ != nullptr) upgrader_->stop();
       if (configurer_ != nullptr) configurer_->stop();
       if (officer_ != nullptr) officer_->stop();
@@ -344,6 +350,7 @@ std::string_view Simulation::unfinished() const {
   const auto busy = [](const auto& client) { return client != nullptr && !client->quiet(); };
   if (std::ranges::any_of(producers_, busy)) return "a producer waits for a response";
   if (std::ranges::any_of(members_, busy)) return "a member of the consumer group waits for a response";
+  if (busy(replica_mover_)) return "a request to move a Raft group has no response";
   if (busy(watcher_)) return "a request for consumer lag has no response";
   if (busy(keeper_)) return "the producer of the compacted topic is not done";
   if (busy(diarist_)) return "expired records are not deleted";
@@ -359,12 +366,13 @@ std::string Simulation::converged() const {
   for (std::uint32_t id = 0; id < scenario_.groups; ++id) {
     const replica::RaftGroup* first = nullptr;
     for (const auto& host : hosts_) {
+      if (!host->is_placed(RaftGroupId(id))) continue;
       const replica::RaftGroup* group = host->group(RaftGroupId(id));
       if (group == nullptr) return host->name() + " has no Raft group " + std::to_string(id);
       if (first == nullptr) first = group;
       if (group->commit_index() != first->commit_index()) {
-        return fmt::format("Raft group {}: commit {} at {}, {} at {}", id, first->commit_index().value(),
-                           hosts_[0]->name(), group->commit_index().value(), host->name());
+        return fmt::format("Raft group {}: commit {} at node{}, {} at {}", id, first->commit_index().value(),
+                           first->core().node().value(), group->commit_index().value(), host->name());
       }
       // A new cluster that loses its processes in its first moments may not have risen by itself.
       if (upgrader_ != nullptr && group->level() != kFeatureLevelMax)
@@ -395,7 +403,7 @@ std::string Simulation::passing_topic() const {
   std::int32_t partitions = 0;
   std::optional<TopicId> id;
   for (std::uint32_t group = 0; group < scenario_.groups; ++group) {
-    for (const replica::Partition* partition : hosts_[0]->group(RaftGroupId(group))->partitions()) {
+    for (const replica::Partition* partition : any_replica(hosts_, RaftGroupId(group))->partitions()) {
       if (partition->identity().topic != kPassingTopic) continue;
       if (id && *id != partition->identity().topic_id) return "partitions of a deleted topic are still there";
       id = partition->identity().topic_id;
@@ -423,6 +431,7 @@ SimulationReport Simulation::run() {
   if (officer_ != nullptr) officer_->start();
   if (jobs_ != nullptr) jobs_->start();
   if (adder_ != nullptr) adder_->start();
+  if (replica_mover_ != nullptr) replica_mover_->start();
   faults_.begin();
   tick();
   while (phase_ != Phase::done && !model_.failed()) clock_.step();

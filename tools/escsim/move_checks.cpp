@@ -1,0 +1,83 @@
+#include "move_checks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "esc/replica/raft_group_directory.h"
+
+namespace esc::escsim {
+namespace {
+
+bool has_same_nodes(const raft::Configuration& a, const raft::Configuration& b) {
+  constexpr auto kNode = &raft::MemberIncarnation::node;
+  return std::ranges::is_permutation(a.incarnations, b.incarnations, {}, kNode, kNode);
+}
+
+}  // namespace
+
+const replica::RaftGroup* any_replica(const std::vector<std::unique_ptr<Host>>& hosts, RaftGroupId id) {
+  for (const auto& host : hosts) {
+    if (const replica::RaftGroup* const group = host->group(id)) return group;
+  }
+  return nullptr;
+}
+
+std::string unfinished_move(const std::vector<std::unique_ptr<Host>>& hosts, RaftGroupId id) {
+  if (std::ranges::all_of(hosts, [id](const auto& host) { return host->placement(id) == Placement(); }))
+    return {};
+  for (const auto& host : hosts) {
+    const auto problem = [&](std::string_view text) {
+      return fmt::format("{}: Raft group {} {}", host->name(), id.value(), text);
+    };
+    if (host->placement(id) != hosts.front()->placement(id)) return problem("has another placement");
+    if (host->placement(id).moving()) return problem("is still moving");
+    const std::string directory = directory_of(host->number()) + "/" + replica::group_directory(id);
+    std::vector<io::DirectoryEntry> entries;
+    if (!host->is_placed(id) && host->files().list(directory, entries) == 0)
+      return problem("has not been deleted");
+  }
+  return {};
+}
+
+Placement Host::placement(RaftGroupId id) const {
+  if (!running()) return {};
+  const broker::ClusterView& first = shards().front()->broker().context().cluster();
+  if (id.value() >= first.group_count()) return {};
+  const CoreId core = first.group(id).core.value_or(CoreId(0));
+  const Placement* const known = shards()[core.value()]->broker().context().cluster().catalog().placement(id);
+  return known == nullptr ? Placement() : *known;
+}
+
+// A replica that reopens after a crash has not been deleted, and makes new promises.
+void Host::observe_closed_replicas() {
+  std::erase_if(seen_, [this](const auto& entry) {
+    const RaftGroupId id = entry.first;
+    if (group(id) != nullptr) return false;
+    world_.trace.event(name_, "closes its replica of Raft group {}", id.value());
+    world_.model.replica_closed(id, incarnation(id));
+    promises_.erase(id);
+    incarnations_.erase(id);
+    return true;
+  });
+}
+
+void Host::observe_members(const replica::RaftGroup& group, Seen& seen) {
+  const raft::Core& core = group.core();
+  const Index since = placement(group.id()).since;
+  const Index newest = world_.model.newest_placement(group.id(), since);
+  world_.model.replica_open(group.id(), group.incarnation());
+  if (!core.is_leader()) return;
+  if (seen.led != core.term()) {
+    seen.placement_at_election = newest;
+  } else if (!has_same_nodes(core.configuration(), seen.members) && since < seen.placement_at_election &&
+             group.level() >= kLevelOfPlacements) {
+    world_.model.fail(fmt::format("{} changes the members of Raft group {} by an outdated placement", name_,
+                                  group.id().value()));
+  }
+  if (newest > Index(0) && group.leading())
+    world_.model.committed_members(group.id(), core.commit_index(),
+                                   core.configurations().in_force_at(core.commit_index()));
+}
+
+}  // namespace esc::escsim
