@@ -115,6 +115,7 @@ bool Cluster::healthy() const {
     const Host* const leading = leader(group);
     if (leading == nullptr) return false;
     for (const auto& host : hosts_) {
+      if (!host->is_placed(group)) continue;
       if (host->group(group) == nullptr) return false;
       const replica::RaftGroup& replica = *host->group(group);
       if (replica.leader() != leading->node()) return false;

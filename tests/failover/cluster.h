@@ -46,7 +46,8 @@ class Cluster {
   [[nodiscard]] Host& add_outsider(std::uint32_t number);
   // The node that leads the Raft group in the highest term and accepts records; null if there is none.
   [[nodiscard]] Host* leader(RaftGroupId group) const;
-  // Every node serves clients, votes in every Raft group, and has committed as much as the leader.
+  // Every node serves clients, votes in every Raft group that is placed on it, and has committed as much as
+  // the leader.
   [[nodiscard]] bool healthy() const;
 
   [[nodiscard]] Nanos now() const { return clock_.now(); }

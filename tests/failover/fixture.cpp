@@ -77,7 +77,7 @@ void ClusterTest::check_acknowledged_records() {
 
 TopicPartition ClusterTest::partition_in(RaftGroupId id) {
   for (const auto& host : cluster_->nodes()) {
-    if (!host->running()) continue;
+    if (host->group(id) == nullptr) continue;
     for (const replica::Partition* stored : host->group(id)->partitions()) {
       if (stored->identity().topic == escsim::kTopic) return {.index = stored->identity().index};
     }

@@ -8,6 +8,7 @@
 #include "esc/wire/api/delete_records.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/api/metadata.h"
+#include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/produce.h"
 #include "esc/wire/record_batch.h"
 
@@ -154,6 +155,13 @@ Request KafkaClient::remove_node(const Host& controller, const Host& removed) {
   message.node_id = static_cast<std::int32_t>(removed.number());
   return send<wire::AlterNodesResponse>(controller, message, 0,
                                         [](const auto& reply, Response&) { return reply.error_code; });
+}
+
+Request KafkaClient::move(const Host& node, RaftGroupId group, const std::vector<std::int32_t>& nodes) {
+  const wire::MoveReplicasRequest message{.raft_group = static_cast<std::int32_t>(group.value()),
+                                          .nodes = nodes};
+  return send<wire::MoveReplicasResponse>(node, message, 0,
+                                          [](const auto& reply, Response&) { return reply.error_code; });
 }
 
 Response KafkaClient::await(const Request& request) {

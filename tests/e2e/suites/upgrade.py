@@ -28,7 +28,8 @@ from suites.dedup import WINDOW, numbers_of, produce_events, stock_producer
 from suites.esctl_bundle import RECENT_FILES, collect, missing
 from suites.flight_causes import add_60000_producer_states, report
 from suites.groups import Member, committed
-from suites.more_groups import all_serve, restart
+from suites.more_groups import all_serve, join, restart
+from suites.moves import has_all_records, move, operator
 from suites.producers import IDEMPOTENT
 from suites.revocation import check_new_password_ends_the_old
 from suites.settings import alter
@@ -81,6 +82,12 @@ def is_offered(api_key: int) -> Callable[[Cluster], bool]:
 def only_a_limit_keeps_from_more_groups(cluster: Cluster) -> bool:
     refused = cluster.ask(lambda client: client.call("RaiseGroups", 0, {"groups": 1000}))["error_message"]
     return "groups at most" in refused
+
+
+def accepts_moves(cluster: Cluster) -> bool:
+    """Only a cluster that can move replicas gives this reason for Raft group 0."""
+    code, _, errors = run_to_end(cluster.context.esctl, "--bootstrap", cluster.bootstrap, "--timeout", "2", "cluster", "move", "0", "--all")
+    return code == FAILED and "stays on every node" in errors
 
 
 def is_refused_a_transaction(cluster: Cluster) -> bool:
@@ -136,6 +143,7 @@ NEWS = [
     News(4, "an ACL may name a user group", takes_acl("Group:any", "*")),
     News(4, "a user may be in a group", takes_group_members),
     News(4, "a consumer group may be muted", is_set(GROUP, "any", "console.muted", "true")),
+    News(4, "replicas can move", accepts_moves),
 ]
 
 
@@ -207,12 +215,7 @@ class Traffic:
         stored, twice = self.load.verify()
         check_equal(twice, 0, "records stored twice")
         check_equal(numbers_of(self.cluster, "events", 0), list(range(self.events)), "events, each sent twice")
-        received = self.consumer.received
-
-        def everything_came() -> bool:
-            return len({(partition, offset) for _, partition, offset, _ in received}) == stored
-
-        eventually(everything_came, what=f"the consumer has all of {stored} records")
+        eventually(lambda: has_all_records(self.cluster, self.consumer), what=f"the consumer has all of {stored} records")
         self.consumer.stop()
         ends = {p: self.cluster.end_offset("load", p) for p in range(3)}
         check_equal(committed(self.cluster, "readers", "load", 3), ends, "what the group has committed in the end")
@@ -585,3 +588,22 @@ def added_raft_groups_start_when_the_node_of_the_last_release_has_restarted(cont
     restart(cluster[1])
     all_serve(context, cluster, 4)
     check("group_put_aside" not in cluster[1].log(), "the node has kept its replicas")
+
+
+@test(timeout=300)
+def data_of_the_last_release_moves_to_a_new_node(context: Context) -> None:
+    cluster = start_with(context, released("0.3.0"))
+    cluster.create_topic("orders", 3)
+    for partition in range(3):
+        cluster.produce("orders", partition, [b"old"] * 50)
+    for node in cluster.nodes:
+        node.binary = context.escd
+        restart(node)
+    join(context, cluster)
+    upgraded = operator(context, cluster)
+    upgraded.fails(FAILED, "esctl cluster upgrade --finalize", "cluster", "move", "1", "4,2,3")
+    upgraded("cluster", "upgrade", "--finalize")
+    move(cluster, upgraded, 1, 4, 2, 3)
+    move(cluster, upgraded, 1, 1, 4, 2)
+    for partition in range(3):
+        check_equal([record.value for record in cluster.read("orders", partition)], [b"old"] * 50, f"partition {partition}")
