@@ -10,7 +10,7 @@
 
 #include "cluster_client.h"
 #include "commands.h"
-#include "esc/base/quantity.h"
+#include "esc/base/moment.h"
 #include "esc/wire/api/move_replicas.h"
 #include "json.h"
 #include "node_status.h"
