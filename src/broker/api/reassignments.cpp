@@ -15,7 +15,7 @@
 namespace esc::broker {
 namespace {
 
-constexpr std::string_view kEveryNode =
+constexpr std::string_view kOnlyReorders =
     "a reassignment can only reorder the current replicas; list each of their nodes once, with the preferred "
     "leader first. To move the partition with its whole Raft group, use esctl cluster move";
 
@@ -59,7 +59,7 @@ struct AdminRequests {
       return reject(wire::ErrorCode::reassignment_in_progress, kWholeGroupMoves);
     if (!asked.replicas) return reject(wire::ErrorCode::no_reassignment_in_progress, kNothingMoves);
     if (!names_every_replica(context.cluster(), partition->group, *asked.replicas))
-      return reject(wire::ErrorCode::invalid_replica_assignment, kEveryNode);
+      return reject(wire::ErrorCode::invalid_replica_assignment, kOnlyReorders);
     catalog::ChooseLeader admin_request{.topic = std::string(topic), .partition = asked.partition_index};
     for (const std::int32_t node : *asked.replicas)
       admin_request.nodes.emplace_back(static_cast<std::uint32_t>(node));
@@ -88,8 +88,10 @@ std::map<RaftGroupId, ListedMove> list_moves(const ClusterView& cluster) {
     ListedMove& move = moves[group];
     for (const NodeId node : cluster.replicas(group)) {
       move.replicas.push_back(to_wire(node));
-      if (!placement.includes(node)) move.removing.push_back(to_wire(node));
-      if (std::ranges::count(placement.former, node) == 0) move.adding.push_back(to_wire(node));
+      if (!placement.includes(node))
+        move.removing.push_back(to_wire(node));
+      else if (std::ranges::count(placement.former, node) == 0)
+        move.adding.push_back(to_wire(node));
     }
   }
   return moves;

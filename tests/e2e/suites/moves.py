@@ -143,7 +143,13 @@ def a_move_to_a_stopped_node_is_shown_and_can_be_cancelled(context: Context) -> 
     reassignments = "/v3/clusters/e2e/topics/orders/partitions/-/reassignment"
     eventually(lambda: [(each["adding_replicas"], each["removing_replicas"]) for each in web.get(reassignments)["data"]] == [([5], [3])],
                what="the reassignment in the REST API")
+    cluster[4].stop()
+    web = Web(web_port(cluster[3]))
+    esctl("cluster", "move", "1", "1,2,4", "--no-wait")
+    eventually(lambda: [(each["adding_replicas"], sorted(each["removing_replicas"])) for each in web.get(reassignments)["data"]]
+               == [([4], [3, 5])], what="the redirected reassignment")
     check_equal(esctl("cluster", "move", "1", "--cancel"), "Raft group 1 is on nodes 1,2,3.\n")
+    cluster[4].start()
     esctl("node", "remove", "--id", "5")
     join(context, cluster)
     nodes = {node["id"]: (node["state"], node["votes_in"]) for node in esctl.json("node", "list")["nodes"]}
