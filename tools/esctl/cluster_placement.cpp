@@ -25,6 +25,7 @@ using NodeIds = std::vector<std::int32_t>;
 
 struct GroupPlacement {
   std::size_t group = 0;
+  std::size_t cluster_nodes = 0;
   NodeIds nodes{};  // all nodes of the cluster if `on_all_nodes`
   bool on_all_nodes = true;
   NodeIds former{};  // empty unless the Raft group is moving
@@ -46,7 +47,7 @@ const GroupReport* newest_placement(const ClusterReport& report, std::size_t gro
 }
 
 GroupPlacement placement_of(const ClusterReport& report, std::size_t group) {
-  GroupPlacement placement{.group = group};
+  GroupPlacement placement{.group = group, .cluster_nodes = report.nodes.size()};
   if (const GroupReport* const known = newest_placement(report, group)) {
     placement.nodes = known->placed_nodes;
     placement.former = known->former_nodes;
@@ -86,22 +87,16 @@ std::string progress_text(const GroupPlacement& placement) {
   return parts.empty() ? "placed" : fmt::format("{}", fmt::join(parts, "; "));
 }
 
-Json ids_json(const NodeIds& nodes) {
-  Json json = Json::array();
-  for (const std::int32_t node : nodes) json.push(node);
-  return json;
-}
-
 Json placement_json(const GroupPlacement& placement) {
   Json copies = Json::array();
   for (const auto& [node, bytes] : placement.copies)
     copies.push(Json::object().set("node", node).set("bytes", json_or_null(bytes)));
   Json json = Json::object();
-  json.set("group", placement.group).set("nodes", ids_json(placement.nodes));
+  json.set("group", placement.group).set("nodes", json_numbers(placement.nodes));
   json.set("on_all_nodes", placement.on_all_nodes).set("leader", json_or_null(placement.leader));
-  json.set("voters", ids_json(placement.voters)).set("partitions", json_or_null(placement.partitions));
+  json.set("voters", json_numbers(placement.voters)).set("partitions", json_or_null(placement.partitions));
   json.set("bytes", json_or_null(placement.bytes)).set("moving", !placement.former.empty());
-  return json.set("former_nodes", ids_json(placement.former)).set("copies", std::move(copies));
+  return json.set("former_nodes", json_numbers(placement.former)).set("copies", std::move(copies));
 }
 
 Result<GroupPlacement> look_up_placement(const Options& options, std::int32_t group) {
@@ -118,9 +113,7 @@ Result<NodeIds> move_target(const Options& options, const MoveOptions& move, con
   if (move.cancels) {
     if (now.former.empty())
       return fail(Errc::invalid_argument, fmt::format("Raft group {} is not moving", move.group));
-    const auto report = report_cluster(options.addresses(), options.deadline());
-    if (!report) return std::unexpected(report.error());
-    return now.former.size() == report->nodes.size() ? NodeIds() : now.former;
+    return now.former.size() == now.cluster_nodes ? NodeIds() : now.former;
   }
   const bool shrinks = move.group > 0 && move.nodes.size() >= 3 && move.nodes.size() < now.nodes.size();
   if (shrinks && !move.confirmed &&

@@ -3,6 +3,7 @@
 
 #include <concepts>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,6 +62,12 @@ class Json {
 // Returns JSON null for a negative value, which stands for "unknown".
 [[nodiscard]] inline Json json_or_null(std::int64_t value) {
   return value < 0 ? Json() : Json(value);
+}
+
+[[nodiscard]] inline Json json_numbers(std::span<const std::int32_t> numbers) {
+  Json json = Json::array();
+  for (const std::int32_t number : numbers) json.push(number);
+  return json;
 }
 
 }  // namespace esc::esctl

@@ -43,12 +43,6 @@ std::string node_list(wire::Array<std::int32_t> nodes) {
   return fmt::format("{}", fmt::join(nodes, ","));
 }
 
-Json node_array(wire::Array<std::int32_t> nodes) {
-  Json json = Json::array();
-  for (const std::int32_t node : nodes) json.push(node);
-  return json;
-}
-
 // Only leaders know offsets. Those of a partition whose leader gives no answer stay unknown.
 Offsets offsets_of_topic(const TopicOffsets& all, const Topic& topic) {
   const auto& listed = all.at(std::string(topic.name.value_or("")));
@@ -147,9 +141,9 @@ Json describe_json(const Description& description) {
     const auto& partition = description.topic.partitions[i];
     Json item = Json::object();
     item.set("partition", partition.partition_index).set("leader", partition.leader_id);
-    item.set("leader_epoch", partition.leader_epoch).set("replicas", node_array(partition.replica_nodes));
-    item.set("in_sync", node_array(partition.isr_nodes))
-        .set("offline", node_array(partition.offline_replicas));
+    item.set("leader_epoch", partition.leader_epoch).set("replicas", json_numbers(partition.replica_nodes));
+    item.set("in_sync", json_numbers(partition.isr_nodes))
+        .set("offline", json_numbers(partition.offline_replicas));
     item.set("earliest_offset", description.earliest[i]).set("latest_offset", description.latest[i]);
     item.set("bytes", size_json(size_of(description.sizes, description.topic, partition.partition_index)));
     partitions.push(std::move(item));
