@@ -100,7 +100,7 @@ BROKER_ACCESS = [
      "the node may have no replica of a Raft group: send a RaftGroupCall or a Part, or use local_groups()"),
     (re.compile(r"\besc/controller/(controller|committed_catalog)\.h|\bcommitted_catalog\("),
      ("src/broker/broker.cpp", "src/broker/raft_callbacks.cpp", "src/broker/lifecycle.cpp", "src/broker/admin/controller_client.cpp",
-      "include/esc/broker/broker.h", "include/esc/broker/lifecycle.h"),
+      "src/broker/admin/catalog_source.cpp", "include/esc/broker/broker.h", "include/esc/broker/lifecycle.h"),
      "the node may have no controller: read the ClusterView, and send changes to the ControllerClient"),
     (re.compile(r"\bsend_service\("), ("src/broker/core/service_router.cpp",),
      "the node may have no link of a Raft group: use peer::Rpc"),

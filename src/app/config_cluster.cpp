@@ -8,14 +8,15 @@
 #include <limits>
 
 #include "config_value.h"
+#include "esc/base/node_record.h"
 #include "esc/base/saved_text.h"
+#include "esc/catalog/moves.h"
 #include "listener_security.h"
 #include "own_address.h"
 
 namespace esc::app {
 namespace {
 
-constexpr std::size_t kNodesMax = 7;  // raft::kVotersMax: more voters cost latency and add no safety
 constexpr std::size_t kSecretBytesMin = 16;
 constexpr std::size_t kClusterIdMax = 64;
 
@@ -90,10 +91,9 @@ void check_nodes(const Config& config, Problems& problems) {
         "\"10.0.0.1:9192\", kafka = \"10.0.0.1:9092\" }; for a single node, omit [cluster]");
     return;
   }
-  if (cluster.nodes.size() > kNodesMax) {
-    problems.push_back(
-        fmt::format("cluster.nodes lists {} nodes: at most {} are supported, and 3 or 5 are typical",
-                    cluster.nodes.size(), kNodesMax));
+  if (cluster.nodes.size() > kClusterNodesMax) {
+    problems.push_back(fmt::format("cluster.nodes lists {} nodes: at most {} are supported",
+                                   cluster.nodes.size(), kClusterNodesMax));
   }
   std::string ids;
   for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
@@ -230,7 +230,7 @@ std::vector<std::string> config_warnings(const Config& config) {
   const std::size_t nodes = cluster.nodes.size();
   if (nodes == 1) {
     warnings.push_back("cluster.nodes lists one node: the cluster cannot tolerate a node failure");
-  } else if (nodes % 2 == 0) {
+  } else if (nodes % 2 == 0 && nodes < catalog::kReplicasMax) {
     warnings.push_back(
         fmt::format("cluster.nodes lists {} nodes: a majority is {}, so the cluster tolerates no more "
                     "failures than a cluster of {}; use an odd number of nodes",

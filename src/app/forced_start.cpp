@@ -11,6 +11,7 @@
 #include "esc/io/posix_files.h"
 #include "esc/replica/forced_reconfiguration.h"
 #include "esc/replica/raft_group_directory.h"
+#include "esc/shard/saved_layout.h"
 #include "identity_file.h"
 
 namespace esc::app {
@@ -73,13 +74,29 @@ replica::ReplicaLocation location_of(const Config& config, const NodeIdentity& i
           .came_later = id.value() >= identity.groups - identity.later_groups};
 }
 
-// Returns the placements that this node has stored. A node that has lost Raft group 0 has none.
-std::map<RaftGroupId, Placement> stored_placements(io::Files& files, const replica::ReplicaLocation& place) {
+Result<catalog::Catalog> stored_catalog(io::Files& files, const replica::ReplicaLocation& place) {
   const auto stored = replica::read_stored_catalog(files, place);
+  if (!stored) return std::unexpected(stored.error());
   catalog::Catalog catalog;
-  if (!stored || (!stored->state.empty() && !catalog.load(stored->state))) return {};
+  if (Status status = stored->state.empty() ? Status() : catalog.load(stored->state); !status)
+    return std::unexpected(status.error());
   for (const auto& [index, command] : stored->commands) catalog.apply(index, command);
-  return catalog.placements();
+  return catalog;
+}
+
+// Returns the newest placements in the replica of Raft group 0 and in the layout file.
+std::map<RaftGroupId, Placement> stored_placements(io::Files& files, const Config& config,
+                                                   const NodeIdentity& identity) {
+  const auto catalog = stored_catalog(files, location_of(config, identity, catalog::kCatalogGroup));
+  const auto layout = shard::read_layout(files, config.data_dir);
+  if (layout && (!catalog || layout->index > catalog->applied())) return layout->placements;
+  if (catalog) return catalog->placements();
+  fmt::print(
+      stderr,
+      "escd: warning: this node cannot read its cluster metadata ({}). If Raft groups have been moved, "
+      "choose another node, because this one may be unable to lead them\n",
+      catalog.error().message);
+  return {};
 }
 
 Result<std::vector<replica::ReplicaLocation>> places_of(io::Files& files, const Config& config,
@@ -90,7 +107,11 @@ Result<std::vector<replica::ReplicaLocation>> places_of(io::Files& files, const 
     return fail(
         Errc::invalid_argument,
         fmt::format("--only-raft-group: the Raft groups are numbered from 0 to {}", identity.groups - 1));
-  const auto placements = stored_placements(files, location_of(config, identity, catalog::kCatalogGroup));
+  if (arguments.starts_empty && std::ranges::count(only, catalog::kCatalogGroup.value()) > 0)
+    return fail(Errc::invalid_argument,
+                "--start-empty: Raft group 0 stores the cluster metadata and cannot start empty; restore a "
+                "backup of one of its nodes, and force that node");
+  const auto placements = stored_placements(files, config, identity);
   std::vector<replica::ReplicaLocation> places;
   for (RaftGroupId id(0); id.value() < identity.groups; ++id) {
     if (!only.empty() && std::ranges::count(only, id.value()) == 0) continue;

@@ -109,9 +109,10 @@ replica::RaftGroupOptions group_options(const Config& config, const NodeIdentity
   const TuningConfig& tuning = config.tuning;
   replica::RaftGroupOptions group;
   group.node = config.node.id;
-  // A node that joins has no initial voters, so it waits until the cluster adds it.
-  for (const ClusterNode& node : config.cluster.nodes) {
-    if (!config.cluster.join) group.members.voters.push_back(node.id);
+  // A node that joins has no initial voters, so it waits until the cluster adds it. A cluster that is too
+  // large for one Raft group can only have grown from a smaller one.
+  if (!config.cluster.join && config.cluster.nodes.size() <= raft::kVotersMax) {
+    for (const ClusterNode& node : config.cluster.nodes) group.members.voters.push_back(node.id);
   }
   group.timeouts = {.heartbeat_interval = Nanos{tuning.raft.heartbeat_ms} * kMillisecond,
                     .election_timeout_min = Nanos{tuning.raft.election_min_ms} * kMillisecond,

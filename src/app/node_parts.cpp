@@ -13,6 +13,7 @@
 #include "esc/base/wall_clock.h"
 #include "esc/host/descriptors.h"
 #include "esc/http/site.h"
+#include "esc/shard/saved_layout.h"
 #include "http_access.h"
 #include "module_options.h"
 #include "own_address.h"
@@ -186,6 +187,8 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     if (core == 0) options.broker.http_usage = http_usage.get();
     options.broker.inspector = &*inspector;
     options.broker.node_users = users;
+    options.broker.enforces_without_catalog =
+        directory->authorization_was_enforced() && shard::may_lack_catalog(files, config.data_dir);
     if (config.oauth.configured()) options.broker.tokens = &*issuers;
     add_certificates(config, *certificates, options);
     node->add_core(options, *loops.back(), logger.source(name), metrics);

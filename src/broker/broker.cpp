@@ -2,6 +2,7 @@
 
 #include "admin/audit_topic.h"
 #include "admin/canaries.h"
+#include "admin/catalog_source.h"
 #include "admin/controller_client.h"
 #include "admin/controller_host.h"
 #include "admin/metadata_receiver.h"
@@ -14,6 +15,7 @@
 #include "cluster/node_liveness.h"
 #include "cluster/replica_watch.h"
 #include "cluster/report_exchange.h"
+#include "core/every_core.h"
 #include "core/service_router.h"
 #include "esc/controller/controller.h"
 #include "fetch/fetch_call.h"
@@ -98,7 +100,15 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       placement_checks_(std::make_unique<PlacementChecks>(context_, rpc())),
       lag_service_(std::make_unique<LagService>(context_, rpc(), request_manager_.response_pool())),
       audit_topic_(std::make_unique<AuditTopic>(context_, rpc())),
-      limit_survey_(std::make_unique<LimitSurvey>(context_, *clients_, *coordinators_, *transactions_)) {}
+      limit_survey_(std::make_unique<LimitSurvey>(context_, *clients_, *coordinators_, *transactions_)) {
+  if (!context_.is_controller_core()) return;
+  report_exchange_ = std::make_unique<ReportExchange>(context_, *service_router_);
+  catalog_source_ = std::make_unique<CatalogSource>(context_, rpc(), report_exchange_->reports());
+  catalog_server_ = std::make_unique<CatalogServer>(context_, rpc());
+  catalog_follower_ = std::make_unique<CatalogFollower>(context_, *catalog_source_, *catalog_server_);
+  controller_client_ = std::make_unique<ControllerClient>(context_, *service_router_, *catalog_follower_);
+  node_liveness_ = std::make_unique<NodeLiveness>(context_, *service_router_);
+}
 
 Broker::~Broker() = default;
 
@@ -110,30 +120,44 @@ const catalog::NodeReport* Broker::report_of(NodeId node) const {
   return report_exchange_->reports().of(node);
 }
 
+const NodeReports& Broker::node_reports() const {
+  return report_exchange_->reports();
+}
+
+void Broker::set_controller(std::unique_ptr<controller::Controller> local) {
+  catalog_source_->set_controller(local.get());
+  controller_client_->set_controller(local.get());
+  controller_ = std::move(local);
+}
+
 void Broker::add_group(replica::RaftGroup& group) {
   context_.add_group(group);
   if (group.id() == catalog::kCatalogGroup) {
-    report_exchange_ = std::make_unique<ReportExchange>(context_, *service_router_);
-    controller_ = std::make_unique<controller::Controller>(
-        controller_host(context_, rpc(), *report_exchange_), group, *committed_catalog_);
-    catalog_follower_ = std::make_unique<CatalogFollower>(context_, *controller_);
-    controller_client_ =
-        std::make_unique<ControllerClient>(context_, *service_router_, *catalog_follower_, *controller_);
-    node_liveness_ = std::make_unique<NodeLiveness>(context_, *service_router_);
+    set_controller(std::make_unique<controller::Controller>(
+        controller_host(context_, *service_router_, *report_exchange_), group, *committed_catalog_));
   }
   metadata_receiver_->on_group_added(group);
 }
 
+bool Broker::may_remove_group(RaftGroupId id) {
+  return id != catalog::kCatalogGroup || (controller_->idle() && !controller_client_->needs_controller());
+}
+
 void Broker::remove_group(const replica::RaftGroup& group) {
+  if (group.id() == catalog::kCatalogGroup) set_controller(nullptr);
   // A coordinator that has just been deposed must fail its requests while it is still polled.
   coordinators_->do_work(context_.env().clock.now());
   transactions_->do_work(context_.env().clock.now());
   context_.remove_group(group.id());
   replica_watch_->forget(group.id());
   announce_leader(group.id(), NodeId(0), group.term());
+  notify_every_core(context_.router(), [id = group.id()](CoreContext& target) {
+    target.router().group_table().close_replica(id, target.env().clock.now());
+  });
 }
 
 void Broker::forget_group(RaftGroupId id) {
+  if (id == catalog::kCatalogGroup) committed_catalog_ = std::make_unique<controller::CommittedCatalog>();
   coordinators_->forget(id);
   transactions_->forget(id);
   group_metrics_->forget(id);
@@ -166,13 +190,17 @@ void Broker::begin_shutdown() {
 // The follower runs first, so that the controller validates requests with the newest dynamic settings.
 std::uint32_t Broker::do_controller_work(Nanos now) {
   CatalogFollower& follower = *catalog_follower_;
+  if (follower.started()) catalog_source_->do_work(now);
   std::uint32_t work = follower.do_work(now);
   if (follower.started()) {
+    work += catalog_server_->do_work(now, follower.term());
     node_liveness_->do_work(now);
-    report_exchange_->do_work(now);
+    report_exchange_->do_work(now, follower.term());
   }
-  work += controller_->do_work(
-      now, {.started = follower.started(), .applied = follower.applied(), .level = follower.level()});
+  if (controller_ != nullptr) {
+    work += controller_->do_work(
+        now, {.started = follower.started(), .applied = follower.applied(), .level = follower.level()});
+  }
   return work + controller_client_->do_work(now);
 }
 
@@ -180,7 +208,7 @@ std::uint32_t Broker::do_work(Nanos now) {
   request_manager_.begin_iteration(now);
   if (replica_watch_->do_work(now)) core_reporter_->hurry();
   core_reporter_->do_work(now);
-  std::uint32_t work = controller_ == nullptr ? 0 : do_controller_work(now);
+  std::uint32_t work = catalog_follower_ == nullptr ? 0 : do_controller_work(now);
   work += metadata_receiver_->do_work() + coordinators_->do_work(now) + producer_ids_->do_work(now);
   group_metrics_->do_work(now);
   limit_survey_->do_work(now);

@@ -1,6 +1,7 @@
 #include "esc/broker/lifecycle.h"
 
 #include "admin/catalog_follower.h"
+#include "admin/catalog_source.h"
 #include "cluster/leader_hints.h"
 #include "cluster/redirect.h"
 #include "core/every_core.h"
@@ -49,12 +50,16 @@ bool every_group_led(const CoreContext& context) {
   return true;
 }
 
+bool initial_level_pending(const Broker& broker) {
+  return broker.controller() != nullptr && broker.controller()->initial_level_pending();
+}
+
 }  // namespace
 
 // A new single node sets its feature level first, so that the first client sees all features.
 bool controller_may_start(Broker& broker) {
   return !is_single(broker.context()) ||
-         (every_group_led(broker.context()) && !broker.controller().initial_level_pending());
+         (every_group_led(broker.context()) && !initial_level_pending(broker));
 }
 
 void start_controller(Broker& broker) {
@@ -62,7 +67,21 @@ void start_controller(Broker& broker) {
 }
 
 const catalog::Catalog& committed_catalog(Broker& broker) {
-  return broker.committed_catalog().state();
+  return broker.catalog_source().newest();
+}
+
+void restore_layout(Broker& broker, catalog::Layout layout) {
+  broker.catalog_source().restore(std::move(layout));
+}
+
+bool catalog_is_abandoned(Broker& broker) {
+  return broker.catalog_source().abandoned();
+}
+
+std::optional<WallMs> reported_clock(Broker& broker) {
+  const io::Clock& clock = broker.context().env().clock;
+  return broker.node_reports().median_clock(clock.wall_ms() - clock.now() / kMillisecond,
+                                            broker.context().cluster().nodes().size());
 }
 
 bool serves(const Broker& broker) {
@@ -80,7 +99,7 @@ bool controller_ready(Broker& broker, Nanos now) {
   const CatalogFollower& follower = broker.catalog_follower();
   if (!follower.ready()) return false;
   const bool settled = every_group_led(broker.context()) && broker.context().cluster().current() &&
-                       !broker.controller().initial_level_pending();
+                       !initial_level_pending(broker);
   return is_single(broker.context()) || settled || now - follower.started_at() >= kFirstLeaderTimeout;
 }
 

@@ -37,7 +37,22 @@ void Broker::on_service(RaftGroupId group, NodeId from, peer::Service service, B
   service_router_->receive({.address = {group, from}, .service = service}, payload);
 }
 
-void Broker::serve(replica::RaftGroup& group, const peer::RpcCaller& caller, ByteView payload) {
+void Broker::serve(replica::RaftGroup* group, const peer::RpcCaller& caller, ByteView payload) {
+  if (caller.address.group == catalog::kCatalogGroup) {
+    switch (caller.service.kind) {
+      case peer::kServiceForwardedRequest: return catalog_waiters_->on_request(caller, payload);
+      case peer::kServiceNodeReport: return report_exchange_->on_report(caller.address.node, payload);
+      case peer::kServiceCatalogRequest: return catalog_server_->on_request(caller, payload);
+      case peer::kServiceQuorumRequest:
+        if (group != nullptr) report_quorum(context_, rpc(), *group, node_reports(), caller);
+        return;
+      default: break;
+    }
+  }
+  if (group != nullptr) serve_replica(*group, caller, payload);
+}
+
+void Broker::serve_replica(replica::RaftGroup& group, const peer::RpcCaller& caller, ByteView payload) {
   switch (caller.service.kind) {
     case peer::kServiceProducerIdRequest:
       return producer_ids_->on_request(group, caller, context_.env().clock.now());
@@ -49,11 +64,6 @@ void Broker::serve(replica::RaftGroup& group, const peer::RpcCaller& caller, Byt
     case peer::kServiceTransactions: return transactions_->on_messages(group, payload);
     case peer::kServiceLagRequest: return lag_service_->on_request(group, caller, payload);
     case peer::kServiceAbortRequest: return serve_abort(*transactions_, rpc(), group, caller, payload);
-    case peer::kServiceQuorumRequest: return report_quorum(context_, rpc(), group, caller);
-    case peer::kServiceForwardedRequest: return catalog_waiters_->on_request(caller, payload);
-    case peer::kServiceNodeReport:
-      if (group.id() == catalog::kCatalogGroup) report_exchange_->on_report(caller.address.node, payload);
-      return;
     default: break;
   }
   if (group.id() == catalog::kCatalogGroup && catalog_follower_->started())

@@ -49,10 +49,10 @@ bool has_replica_outside(const ClusterReports& reports, const LedGroup& led) {
 }  // namespace
 
 std::string move_problem(const Catalog& catalog, const NodeOptions& options, const MoveReplicas& move) {
-  if (move.group == kCatalogGroup)
-    return "Raft group 0 stores the cluster metadata and stays on every node; choose another Raft group";
-  if (move.nodes.empty()) return {};
   const NodeList listed = nodes_of(catalog, options);
+  if ((move.nodes.empty() ? listed.nodes.size() : move.nodes.size()) > kReplicasMax)
+    return "a Raft group can have at most seven replicas; list three to seven nodes";
+  if (move.nodes.empty()) return {};
   for (const NodeId node : move.nodes) {
     const std::string name = "node " + std::to_string(node.value());
     if (listed.find(node) == nullptr) return "there is no " + name + "; see esctl node list";
@@ -96,6 +96,20 @@ std::optional<command::SettleMembers> settle_members(const Catalog& catalog, con
       return command::SettleMembers{group, placement.since, std::move(settled), ends_move};
   }
   return std::nullopt;
+}
+
+std::string addition_problem(const Catalog& catalog, const NodeOptions& options) {
+  const std::size_t nodes = listed_nodes(catalog, options).size();
+  const std::string limit =
+      "the cluster already has " + std::to_string(nodes) + " nodes, which is the maximum";
+  if (nodes >= kClusterNodesMax) return limit;
+  if (nodes < kReplicasMax) return {};
+  for (RaftGroupId id(0); id.value() < group_count(catalog, options).groups; ++id) {
+    if (!is_on_all_nodes(catalog, id)) continue;
+    return limit + " while Raft group " + std::to_string(id.value()) +
+           " is on all nodes; first place every Raft group on chosen nodes with esctl cluster move";
+  }
+  return {};
 }
 
 std::string removal_problem(const Catalog& catalog, NodeId node) {

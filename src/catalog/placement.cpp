@@ -61,6 +61,15 @@ std::vector<NodeId> placed_nodes(const Placement& placement, std::span<const Nod
   return placed;
 }
 
+bool is_on_all_nodes(const Catalog& catalog, RaftGroupId group) {
+  const Placement* const placement = catalog.placement(group);
+  return placement == nullptr || placement->nodes.empty();
+}
+
+std::size_t placed_count(const Catalog& catalog, std::size_t nodes, RaftGroupId group) {
+  return is_on_all_nodes(catalog, group) ? nodes : catalog.placement(group)->nodes.size();
+}
+
 bool is_placed(const Catalog& catalog, RaftGroupId group, NodeId node) {
   const Placement* const placement = catalog.placement(group);
   return catalog.nodes().stays(node) && (placement == nullptr || placement->includes(node));

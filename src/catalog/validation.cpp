@@ -25,21 +25,35 @@ namespace {
 constexpr std::size_t kInternalTopics = 20;
 constexpr std::size_t kInternalPartitions = 1000;
 
+std::int64_t replica_count(const ValidationContext& context, const Catalog& master, RaftGroupId group) {
+  const std::size_t nodes = std::max<std::size_t>(listed_nodes(master, context.options).size(), 1);
+  return static_cast<std::int64_t>(placed_count(master, nodes, group));
+}
+
+std::int64_t most_replicas(const ValidationContext& context, const Catalog& master) {
+  std::int64_t most = 0;
+  for (const RaftGroupId group : context.groups_in_use)
+    most = std::max(most, replica_count(context, master, group));
+  return most;
+}
+
 // Assigns each new partition to the Raft group with the fewest partitions of this topic. Ties are broken
-// round-robin. A Raft group that was moved to fewer than `replicas_min` nodes gets none.
+// round-robin. A Raft group with fewer than `replicas_min` replicas gets none, unless no other one has more.
 std::vector<PartitionAssignment> assign(const ValidationContext& context, const Catalog& master,
                                         const std::vector<PartitionAssignment>& existing, std::int32_t count,
                                         std::int64_t replicas_min) {
   std::vector<RaftGroupId> groups = context.groups_in_use;
-  std::erase_if(groups, [&](RaftGroupId group) {
-    const Placement* const placement = master.placement(group);
-    return placement != nullptr && !placement->nodes.empty() && std::ssize(placement->nodes) < replicas_min;
-  });
+  const std::int64_t needed = std::min(replicas_min, most_replicas(context, master));
+  std::erase_if(groups, [&](RaftGroupId group) { return replica_count(context, master, group) < needed; });
+  const auto may_have_any_id = [&](RaftGroupId group) { return !context.partition_max.contains(group); };
+  if (!master.placements().empty() && !std::ranges::all_of(groups, may_have_any_id))
+    std::erase_if(groups, may_have_any_id);
   std::vector<std::int64_t> dealt;
   for (const RaftGroupId group : groups)
     dealt.push_back(std::ranges::count(existing, group, &PartitionAssignment::group));
   std::vector<PartitionAssignment> assignments;
   PartitionId id = master.next_partition_id();
+  for (const auto& [group, used] : context.partition_max) id = std::max(id, used.next());
   for (std::int32_t i = 0; i < count; ++i, ++id) {
     std::size_t chosen = id.value() % groups.size();
     for (std::size_t n = 1; n < groups.size(); ++n) {
@@ -196,13 +210,15 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
       admin_request.partitions == -1 ? context.options.default_partitions : admin_request.partitions;
   if (count < 1)
     return rejected(wire::ErrorCode::invalid_partitions, "the number of partitions must be at least 1");
-  // Raft group 0 is on every node, which satisfies any smaller replication factor.
-  const auto nodes = static_cast<std::int16_t>(replicas(context.groups_in_use.front()).size());
-  if (admin_request.replication_factor != -1 &&
-      (admin_request.replication_factor < 1 || admin_request.replication_factor > nodes)) {
+  if (const std::int64_t most = most_replicas(context, master);
+      admin_request.replication_factor != -1 &&
+      (admin_request.replication_factor < 1 || admin_request.replication_factor > most)) {
+    const std::string limit = std::to_string(most);
+    const std::string cause = most < std::ssize(listed_nodes(master, context.options))
+                                  ? "no Raft group has more than " + limit + " replicas"
+                                  : "this cluster has " + limit + (most == 1 ? " node" : " nodes");
     return rejected(wire::ErrorCode::invalid_replication_factor,
-                    "this cluster has " + std::to_string(nodes) + (nodes == 1 ? " node" : " nodes") +
-                        ", so use a replication factor of " + std::to_string(nodes));
+                    cause + ", so use a replication factor of " + limit);
   }
   if (std::string over =
           over_limits(context, master, admin_request.topic, 1, static_cast<std::size_t>(count));
@@ -369,6 +385,11 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
   if (wanted > kRaftGroupsMax) {
     return reject("a cluster can have " + std::to_string(kRaftGroupsMax) +
                   " Raft groups at most; one or two per data core of the smallest node are enough");
+  }
+  if (listed_nodes(master, context.options).size() > kReplicasMax) {
+    return reject(
+        "an added Raft group starts on all nodes, so the cluster must have at most seven; add Raft groups "
+        "before the eighth node");
   }
   return command::SetRaftGroupCount{{.groups = wanted, .later = now.later + wanted - now.groups}};
 }

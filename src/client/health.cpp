@@ -219,6 +219,10 @@ class HealthEvaluator {
 
   void evaluate_data() {
     for (const NodeReport& node : nodes_) {
+      if (node.status != nullptr && node.status->topics < 0 && node.status->has_moved_groups())
+        health_.degraded.push_back(
+            counted("node", Numbers{node.id}) +
+            " has no current cluster metadata and serves no client: see its server log");
       const Numbers groups = groups_where([&](std::int32_t group) {
         return leading(group) != nullptr && !is_spare(*leading(group), node.id) && blank(node.id, group);
       });

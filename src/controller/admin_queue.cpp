@@ -1,12 +1,14 @@
 #include "admin_queue.h"
 
 #include <algorithm>
+#include <map>
 #include <span>
 
 #include "esc/catalog/node_settings.h"
 #include "esc/catalog/placement.h"
 #include "esc/catalog/validation.h"
 #include "esc/controller/admin_codec.h"
+#include "esc/replica/forced_reconfiguration.h"
 
 namespace esc::controller {
 namespace {
@@ -38,8 +40,19 @@ bool depends_on_group_count(const catalog::CatalogRequest& admin_request) {
          std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked);
 }
 
-bool is_move(const catalog::CatalogRequest& admin_request) {
-  return std::holds_alternative<catalog::MoveReplicas>(admin_request.asked);
+bool changes_placements(const catalog::CatalogRequest& admin_request) {
+  return std::holds_alternative<catalog::MoveReplicas>(admin_request.asked) ||
+         std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked);
+}
+
+std::map<RaftGroupId, PartitionId> reported_partition_max(const Host& host, Term term) {
+  std::map<RaftGroupId, PartitionId> highest;
+  if (!replica::was_forced_between(Term(0), term)) return highest;
+  for (const auto& [node, report] : host.reports()) {
+    for (const catalog::LedGroup& led : report.led)
+      highest[led.group] = std::max(highest[led.group], led.partition_max);
+  }
+  return highest;
 }
 
 void drop_half(catalog::CatalogCommand& command) {
@@ -57,11 +70,11 @@ void AdminQueue::enqueue(AdminBatch& batch) {
   batches_.push_back(batch);
 }
 
-bool AdminQueue::proposes_move() {
+bool AdminQueue::proposes_placement() {
   if (batches_.empty() || !group_.leading()) return false;
   const AdminBatch& batch = batches_.front();
   return batch.term == group_.term() && batch.last_index > master_.applied() &&
-         std::ranges::any_of(batch.admin_requests, is_move);
+         std::ranges::any_of(batch.admin_requests, changes_placements);
 }
 
 std::uint32_t AdminQueue::do_work(Nanos now, Index known, Preconditions met) {
@@ -73,7 +86,7 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known, Preconditions met) {
     if (group_.leading() && (batch.term == Term(0) || batch.term == group_.term())) {
       batch.term = group_.term();
       if (!met.sized && std::ranges::any_of(batch.admin_requests, depends_on_group_count)) return 0;
-      if (!met.nodes_committed && std::ranges::any_of(batch.admin_requests, is_move)) return 0;
+      if (!met.nodes_committed && std::ranges::any_of(batch.admin_requests, changes_placements)) return 0;
       if (upgrade_.initial_level_pending() || !propose(batch)) return 0;
     } else {
       if (!settle_last(batch, now)) return 0;
@@ -151,6 +164,7 @@ catalog::ValidationContext AdminQueue::validation_context(const AdminBatch& batc
           .level = group_.level(),
           .now = host_.time(),
           .groups_in_use = catalog::groups_in_use(host_.options, host_.had_leader),
+          .partition_max = reported_partition_max(host_, group_.term()),
           .prng = host_.env.prng,
           .on_limit = [this, &batch](catalog::Limit limit, const std::string& subject) {
             if (!batch.validate_only) host_.count_rejection(limit, subject);
@@ -261,8 +275,7 @@ void AdminQueue::reject_rest(AdminBatch& batch) {
   for (std::size_t i = batch.committed; i < batch.admin_requests.size(); ++i) {
     catalog::CatalogRequest& admin_request = batch.admin_requests[i];
     if (!admin_request.settled)
-      admin_request.reject(wire::ErrorCode::not_controller,
-                           "this node is not the controller; see controller_id in the metadata");
+      admin_request.reject(wire::ErrorCode::not_controller, std::string(kNotController));
   }
   batch.last_index = batch.committed == 0 ? Index(0) : master_.applied();
 }
@@ -273,7 +286,7 @@ bool AdminQueue::known_everywhere(AdminBatch& batch, Nanos now) {
   if (batch.known_since == 0) batch.known_since = now;
   return std::ranges::all_of(catalog::listed_nodes(master_, host_.options), [&](const NodeRecord& node) {
     const NodeId id = node.node;
-    return id == host_.options.node || !group_.linked(id) || group_.level_max(id) < kLevelOfCatalogProgress ||
+    return id == host_.options.node || !host_.linked(id) || host_.level_max(id) < kLevelOfCatalogProgress ||
            catalog_progress_.has(id, batch.last_index, batch.known_since, now);
   });
 }

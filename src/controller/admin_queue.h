@@ -42,8 +42,9 @@ class AdminQueue {
   // Advances the oldest batch. `known` is the highest Raft index of the catalog that all cores of this node
   // have applied.
   std::uint32_t do_work(Nanos now, Index known, Preconditions met);
-  // Returns true while a batch that moves replicas has an uncommitted proposal.
-  [[nodiscard]] bool proposes_move();
+  // Returns true while a batch that moves or adds Raft groups has an uncommitted proposal.
+  [[nodiscard]] bool proposes_placement();
+  [[nodiscard]] bool idle() const { return batches_.empty() && revocations_.empty(); }
   // Replies to a finished batch. The reply to a revocation is delayed.
   void reply(AdminBatch& batch);
   // Stores the report from `node` that it has applied the catalog up to `index`.

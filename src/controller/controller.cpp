@@ -37,8 +37,9 @@ catalog::FeedStatus Controller::status() const {
   const replica::RaftGroup& group = parts_->group;
   return {.leader = group.leader(),
           .caught_up = group.caught_up() && !initial_level_pending(),
-          .newest = parts_->committed.state().applied(),
-          .level = group.level()};
+          .newest = committed().applied(),
+          .level = group.level(),
+          .term = committed().applied() == Index(0) ? Term(0) : group.term()};
 }
 
 void Controller::submit(AdminBatch& batch) {
@@ -85,12 +86,23 @@ std::uint32_t Controller::do_work(Nanos now, const HostProgress& progress) {
   if (!progress.started) return work;
   parts.leases.do_work();
   parts.moves.do_work(now);
-  // A move and a change of the node list are validated against each other, so only one may be uncommitted.
+  // The placements and the node list are validated against each other, so only one may have an uncommitted
+  // change.
   const catalog::Catalog& master = parts.committed.state();
-  if (!parts.queue.proposes_move()) work += parts.nodes.do_work(now, master, progress.applied);
+  if (!parts.queue.proposes_placement()) work += parts.nodes.do_work(now, master, progress.applied);
   return work + parts.queue.do_work(
                     now, progress.applied,
                     {.sized = parts.sizing.advance(now), .nodes_committed = parts.nodes.committed(master)});
+}
+
+const catalog::Catalog& Controller::committed() const {
+  return parts_->committed.state();
+}
+
+bool Controller::idle() const {
+  const Parts& parts = *parts_;
+  return parts.queue.idle() && parts.nodes.idle() && parts.upgrade.idle() && parts.leases.idle() &&
+         parts.sizing.idle();
 }
 
 bool Controller::leading() const {

@@ -18,7 +18,8 @@ constexpr peer::RpcMethod kCountCores{
 }  // namespace
 
 bool InitialSizing::advance(Nanos now) {
-  if (!master_.never_had_topics() || own_cores() == 0) return true;
+  // An operator who has moved a Raft group has taken over, and some nodes may have no controller to ask.
+  if (!master_.never_had_topics() || !master_.placements().empty() || own_cores() == 0) return true;
   if (!group_.leading() || group_.level() < kLevelOfSizing) return true;
   if (attempt_.term != group_.term()) {
     attempt_ = {.term = group_.term(), .deadline = now + kTimeout};

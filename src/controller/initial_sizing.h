@@ -29,6 +29,7 @@ class InitialSizing {
   [[nodiscard]] bool advance(Nanos now);
   // Handles kServiceCoresRequest.
   void on_request(const peer::RpcCaller& caller);
+  [[nodiscard]] bool idle() const { return asked_.empty(); }
 
  private:
   // Returns 0 if this node's configuration sets the number of Raft groups, which prevents growth.

@@ -22,6 +22,7 @@ class LeaseGranter {
   // Handles kServiceLease and kServiceCatalogIndexRequest.
   void on_request(const peer::RpcCaller& caller);
   void do_work();
+  [[nodiscard]] bool idle() const { return !confirming_; }
   [[nodiscard]] const GivenLeases& given() const { return given_; }
 
  private:

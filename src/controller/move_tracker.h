@@ -20,6 +20,7 @@ class MoveTracker {
   const Host& host_;
   replica::RaftGroup& group_;
   const catalog::Catalog& master_;
+  Index checked_;  // the catalog index at the last check
   Nanos next_check_ = 0;
   Term term_;  // of the last proposal
   Index proposed_;

@@ -58,7 +58,7 @@ std::uint32_t NodeAdmin::respond(const catalog::Catalog& master, Index known) {
 bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const catalog::Catalog& master) {
   if (!group_.leading()) {
     admin_request.code = wire::ErrorCode::not_controller;
-    admin_request.message = "this node is not the controller; see controller_id in the metadata";
+    admin_request.message = kNotController;
     return true;
   }
   if (host_.options.nodes.size() < 2) {
@@ -76,7 +76,7 @@ bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const catalog::Ca
   if (admin_request.remove) {
     request_remove(admin_request, master, nodes);
   } else {
-    request_add(admin_request, nodes);
+    request_add(admin_request, master, nodes);
   }
   // Commit even an unchanged list, so that a deposed leader cannot report success.
   return admin_request.code != wire::ErrorCode::none || propose(nodes, admin_request.index);
@@ -87,8 +87,6 @@ std::string NodeAdmin::reject_add(const NodeList& nodes, const NodeRecord& added
     return name_of(added.node) +
            " already exists with different addresses or a different rack. To move it, change cluster.nodes "
            "or node.rack in its configuration file and restart it. To add a new node, use another id";
-  if (nodes.nodes.size() >= raft::kVotersMax)
-    return "the cluster already has " + std::to_string(nodes.nodes.size()) + " nodes, which is the maximum";
   if (!usable_address(added.host, added.port) || !usable_address(added.peer_host, added.peer_port))
     return "the client address and the peer address must each have a reachable host and a port";
   const auto same = [](const std::string& a, std::uint16_t p, const std::string& b, std::uint16_t q) {
@@ -106,7 +104,8 @@ std::string NodeAdmin::reject_add(const NodeList& nodes, const NodeRecord& added
   return {};
 }
 
-void NodeAdmin::request_add(NodeChangeRequest& admin_request, NodeList& nodes) {
+void NodeAdmin::request_add(NodeChangeRequest& admin_request, const catalog::Catalog& master,
+                            NodeList& nodes) {
   const auto known = std::ranges::find(nodes.nodes, admin_request.record.node, &NodeRecord::node);
   // The node itself may have reported a rack since it was added.
   if (known != nodes.nodes.end() && admin_request.record.rack.empty())
@@ -119,6 +118,7 @@ void NodeAdmin::request_add(NodeChangeRequest& admin_request, NodeList& nodes) {
     return;
   }
   std::string problem = reject_add(nodes, admin_request.record);
+  if (problem.empty()) problem = catalog::addition_problem(master, host_.options);
   if (problem.empty() && group_.level() < kLevelWithNames &&
       !numeric_address(admin_request.record.peer_host)) {
     problem =
@@ -135,25 +135,35 @@ void NodeAdmin::request_add(NodeChangeRequest& admin_request, NodeList& nodes) {
   std::erase(nodes.removed, admin_request.record.node);
 }
 
-std::string NodeAdmin::reject_remove(const NodeList& nodes, NodeId node) const {
+std::vector<NodeId> NodeAdmin::common_voters(const catalog::Catalog& master, const NodeList& nodes) const {
+  const auto& voters = group_.core().configuration().voters;
+  if (catalog::is_on_all_nodes(master, catalog::kCatalogGroup)) return {voters.begin(), voters.end()};
+  for (RaftGroupId id(0); id.value() < catalog::group_count(master, host_.options).groups; ++id) {
+    if (catalog::is_on_all_nodes(master, id)) return catalog::placed_nodes({}, nodes.nodes);
+  }
+  return {};
+}
+
+bool NodeAdmin::is_alive(NodeId node) const {
+  if (node == host_.options.node) return true;
+  const auto& peers = group_.core().peers();
+  const auto peer = std::ranges::find(peers, node, &raft::Progress::node);
+  if (peer == peers.end()) return host_.linked(node);
+  return group_.linked(node) && peer->last_contact > 0 &&
+         host_.env.clock.now() - peer->last_contact < kHeardOf;
+}
+
+std::string NodeAdmin::reject_remove(const catalog::Catalog& master, const NodeList& nodes,
+                                     NodeId node) const {
   for (const NodeRecord& other : nodes.nodes) {
     if (other.leaving) return name_of(other.node) + " is being decommissioned; wait until that has finished";
   }
   if (nodes.nodes.size() == 1) return "the only node of a cluster cannot be removed";
-  // Checking Raft group 0 is enough, because the other Raft groups of this node have the same members.
-  const raft::Core& core = group_.core();
-  const Nanos now = host_.env.clock.now();
-  std::size_t remaining = 0;
-  std::size_t alive = 0;
-  for (const NodeId voter : core.configuration().voters) {
-    if (voter == node) continue;
-    ++remaining;
-    const auto peer = std::ranges::find(core.peers(), voter, &raft::Progress::node);
-    const bool heard =
-        voter == host_.options.node || (group_.linked(voter) && peer != core.peers().end() &&
-                                        peer->last_contact > 0 && now - peer->last_contact < kHeardOf);
-    alive += heard ? 1 : 0;
-  }
+  std::vector<NodeId> voters = common_voters(master, nodes);
+  if (voters.empty()) return {};
+  std::erase(voters, node);
+  const auto remaining = std::ssize(voters);
+  const auto alive = std::ranges::count_if(voters, [this](NodeId voter) { return is_alive(voter); });
   if (remaining == 0) return "the only voter of a cluster cannot be removed";
   if (alive >= remaining / 2 + 1) return {};
   return "after the removal, only " + std::to_string(alive) + " of the " + std::to_string(remaining) +
@@ -170,7 +180,7 @@ void NodeAdmin::request_remove(NodeChangeRequest& admin_request, const catalog::
   }
   if (found->leaving) return;  // a repeated request
   std::string problem = catalog::removal_problem(master, found->node);
-  if (problem.empty()) problem = reject_remove(nodes, found->node);
+  if (problem.empty()) problem = reject_remove(master, nodes, found->node);
   if (!problem.empty()) {
     admin_request.code = wire::ErrorCode::policy_violation;
     admin_request.message = std::move(problem);
@@ -206,7 +216,7 @@ void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& maste
   const NodeList before = catalog::nodes_of(master, host_.options);
   NodeList nodes = before;
   const auto rejected = node_addresses_.settle(
-      nodes, group_.level(), [&](NodeId node) { return node == host_.options.node || group_.linked(node); });
+      nodes, group_.level(), [&](NodeId node) { return node == host_.options.node || host_.linked(node); });
   for (const NodeAddresses::Rejected& each : rejected)
     host_.log.log_limited(
         rejection_limiter_, obs::LogLevel::error, "address_refused",

@@ -27,6 +27,7 @@ class NodeAdmin {
   NodeAdmin(const Host& host, replica::RaftGroup& group, const Upgrade& upgrade);
 
   void enqueue(NodeChangeRequest& admin_request) { admin_requests_.push_back(admin_request); }
+  [[nodiscard]] bool idle() const { return admin_requests_.empty() && !checking_; }
   // Advances pending changes. `master` is the committed catalog, and `known` is the catalog index that all
   // local cores have applied.
   std::uint32_t do_work(Nanos now, const catalog::Catalog& master, Index known);
@@ -44,9 +45,14 @@ class NodeAdmin {
   std::uint32_t respond(const catalog::Catalog& master, Index known);
   // Proposes or rejects the change. Returns false if the Raft log has no room and the caller must retry.
   [[nodiscard]] bool apply_change(NodeChangeRequest& admin_request, const catalog::Catalog& master);
-  void request_add(NodeChangeRequest& admin_request, NodeList& nodes);
+  void request_add(NodeChangeRequest& admin_request, const catalog::Catalog& master, NodeList& nodes);
   void request_remove(NodeChangeRequest& admin_request, const catalog::Catalog& master, NodeList& nodes);
-  [[nodiscard]] std::string reject_remove(const NodeList& nodes, NodeId node) const;
+  [[nodiscard]] std::string reject_remove(const catalog::Catalog& master, const NodeList& nodes,
+                                          NodeId node) const;
+  // Returns the voters of the Raft groups that are on all nodes.
+  [[nodiscard]] std::vector<NodeId> common_voters(const catalog::Catalog& master,
+                                                  const NodeList& nodes) const;
+  [[nodiscard]] bool is_alive(NodeId node) const;
   [[nodiscard]] bool propose(const NodeList& nodes, Index& index);
   // Proposes a new node list if nodes have reported new addresses.
   void propose_address_changes(Nanos now, const catalog::Catalog& master);

@@ -42,8 +42,8 @@ void Upgrade::look(Nanos now) {
   for (const NodeRecord& record : catalog::listed_nodes(master_, host_.options)) {
     const auto known = std::ranges::find(nodes_, record.node, &NodeFeatureLevel::node);
     looked_.push_back(known != nodes_.end() ? *known : NodeFeatureLevel{.node = record.node});
-    if (record.node == self || group_.linked(record.node))
-      looked_.back() = {record.node, group_.level_max(record.node), now};
+    if (record.node == self || host_.linked(record.node))
+      looked_.back() = {record.node, host_.level_max(record.node), now};
   }
   if (looked_.empty()) looked_.push_back({self, group_.level_max(self), now});
   std::swap(nodes_, looked_);
@@ -122,7 +122,7 @@ bool Upgrade::apply_change(FeatureLevelRequest& admin_request, FeatureLevel know
   const FeatureLevel wanted = group_.level_max(host_.options.node);
   if (!group_.leading()) {
     admin_request.code = wire::ErrorCode::not_controller;
-    admin_request.message = "this node is not the controller; see controller_id in the metadata";
+    admin_request.message = kNotController;
     return true;
   }
   if (known >= wanted) return true;

@@ -34,6 +34,7 @@ class Upgrade {
   // change, so the result is always false once a metadata change has been committed.
   [[nodiscard]] bool initial_level_pending() const;
   void enqueue(FeatureLevelRequest& admin_request) { admin_requests_.push_back(admin_request); }
+  [[nodiscard]] bool idle() const { return admin_requests_.empty(); }
   // Handles the peer message kServiceLevels. The message lists the nodes that the sender cannot reach, each
   // with the highest feature level that it was last known to support.
   void on_heard(ByteView payload);

@@ -13,6 +13,7 @@
 #include "esc/async_client/sizes.h"
 #include "esc/async_client/topic_directory.h"
 #include "esc/async_client/transactions.h"
+#include "esc/base/node_record.h"
 #include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
 #include "esc/client/partition_sizes.h"
@@ -321,6 +322,14 @@ void Survey::add_nodes(std::vector<Measurement>& measured) const {
   }
 }
 
+// The history has room for the series of nine nodes. Consumer groups and topics, with two series each, give
+// up equal shares for further nodes.
+std::size_t Survey::displaced() const {
+  constexpr std::size_t kNodesWithRoom = 9;
+  return (std::clamp(nodes().size(), kNodesWithRoom, kClusterNodesMax) - kNodesWithRoom) *
+         std::size(kNodeSeries) / 4;
+}
+
 void Survey::add_groups(std::vector<Measurement>& measured) const {
   if (!groups_measured_) return;
   std::int64_t records = 0;
@@ -332,10 +341,11 @@ void Survey::add_groups(std::vector<Measurement>& measured) const {
   measured.push_back({"lag_events", static_cast<double>(records)});
   measured.push_back({"lag_ms", static_cast<double>(largest_ms)});
   std::size_t rank = 0;
-  for (const auto* row :
-       largest(groups_, kRecentGroupsKept, [](const ConsumerGroupFacts& one) { return one.lag_events; })) {
+  const std::size_t fewer = displaced();
+  for (const auto* row : largest(groups_, kRecentGroupsKept - fewer,
+                                 [](const ConsumerGroupFacts& one) { return one.lag_events; })) {
     const auto& [name, group] = *row;
-    const bool for_a_day = rank++ < kGroupsKept;
+    const bool for_a_day = rank++ < kGroupsKept - fewer;
     const double lag_ms = group.lag_ms < 0 ? kUnknownState : static_cast<double>(group.lag_ms);
     measured.push_back({group_series(name, "lag_events"), static_cast<double>(group.lag_events),
                         Aggregation::largest, for_a_day});
@@ -355,7 +365,8 @@ void Survey::add_topics(std::vector<Measurement>& measured) const {
       measured.push_back(
           {topic_series(name, "bytes"), static_cast<double>(topic.bytes), Aggregation::largest, for_a_day});
   };
-  for (const auto* row : largest(topics_, kTopicsKept, [](const TopicFacts& one) { return one.bytes; }))
+  for (const auto* row :
+       largest(topics_, kTopicsKept - displaced(), [](const TopicFacts& one) { return one.bytes; }))
     add(row->first, row->second, true);
   const auto hour_ago = Clock::now() - std::chrono::hours(1);
   const auto activity = [&](const TopicFacts& one) { return std::pair(one.grew_at > hour_ago, one.bytes); };

@@ -13,8 +13,9 @@ namespace esc::peer {
 
 namespace {
 
-constexpr std::size_t kChannelsMax = 64;  // connections at once, handshakes included
-constexpr Nanos kLasting = 2 * kSecond;   // a link that stays up this long resets the backoff
+// The limit on connections. Each peer may have a link, a dial of this node and a dial of its own.
+constexpr std::size_t kChannelsMax = 3 * kClusterNodesMax;
+constexpr Nanos kLasting = 2 * kSecond;  // a link that stays up this long resets the backoff
 constexpr std::uint32_t kDoublingsMax = 16;
 
 // Returns the log level of a rejection. Transient and operator-initiated cases are not errors. A joining node
@@ -52,12 +53,12 @@ Links::Links(io::Env env, obs::LogSource log, LinkOptions options, LinkHandler& 
       options_(std::move(options)),
       version_min_(options_.version_min),
       handler_(handler),
-      discard_(std::make_unique<Discard>(env.transport)) {
+      discard_(std::make_unique<Discard>(env.transport)),
+      warns_of_outages_(options_.group == RaftGroupId(0)) {
   ESC_ASSERT_MSG(!options_.secret.empty(), "links need the cluster's secret");
   ESC_ASSERT(options_.self != NodeId(0));
   ESC_ASSERT(options_.retry_min > 0 && options_.retry_min <= options_.retry_max);
   pieces_.reserve(kMessagesPerSend + kPiecesPerSend);
-  channels_.reserve(kChannelsMax);
   unknown_peer_limiter_.burst = 1;  // a removed node keeps reconnecting
 }
 
@@ -494,10 +495,9 @@ void Links::log_failed_handshake(Peer* peer, NodeId node, std::string_view what)
        {"fix", "check that the peer addresses in cluster.nodes belong to running nodes of this cluster"}});
 }
 
-// Logs once per outage, on either side of the link. Only Raft group 0, which every node has, logs at warning
-// level.
+// Logs once per outage, on either side of the link.
 void Links::log_unreachable(Peer& peer, Errc reason) {
-  const obs::LogLevel level = options_.group == RaftGroupId(0) ? obs::LogLevel::warn : obs::LogLevel::info;
+  const obs::LogLevel level = warns_of_outages_ ? obs::LogLevel::warn : obs::LogLevel::info;
   log_.log_limited(peer.outage_limiter, level, "peer_unreachable",
                    {group_field(),
                     {"peer", peer.address.node},

@@ -1,6 +1,7 @@
 #include "leadership.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "members/placement_rules.h"
 #include "raft_group_parts.h"
@@ -125,6 +126,7 @@ void Leadership::balance(Nanos now) {
 }
 
 void Leadership::transfer_ended(bool done) {
+  if (std::exchange(yielding_, false) && !done) return;  // the other node may only lack its catalog too
   // A transfer blocks proposals, so back off after a failed one.
   constexpr Nanos kPauseMax = 300 * kSecond;
   const Nanos longer = 2 * std::max(parts_.context.options.rebalance_after, balance_pause_);
@@ -140,6 +142,7 @@ void Leadership::evaluate_fitness(Nanos now) {
   parts_.log.set_electable(((!full && catalog_current_) || needed) &&
                            parts_.membership->matches_configuration() && !parts_.snapshots.fetching() &&
                            parts_.log.has_room_to_lead() && !is_outdated());
+  yield_without_catalog(now);
   if (!full) {
     full_since_ = 0;
   } else if (full_since_ == 0) {
@@ -150,6 +153,26 @@ void Leadership::evaluate_fitness(Nanos now) {
       context.logger.warn("leadership_offered", {{"group", context.options.id}, {"why", "the disk is full"}});
     }
   }
+}
+
+// The voters are asked in turn, because only one with a current catalog accepts.
+void Leadership::yield_without_catalog(Nanos now) {
+  constexpr Nanos kYieldAfter = 500 * kMillisecond;
+  const raft::Core& core = parts_.log.core();
+  if (catalog_current_ || !core.is_leader() || handing_over()) {
+    yield_at_ = 0;
+    return;
+  }
+  if (yield_at_ == 0) yield_at_ = now + kYieldAfter;
+  if (now < yield_at_ || core.peers().empty()) return;
+  yield_at_ = 0;
+  const NodeId next = core.peers()[yields_++ % core.peers().size()].node;
+  if (!parts_.log.transfer_leadership(next)) return;
+  yielding_ = true;
+  const RaftGroupContext& context = parts_.context;
+  context.logger.log_limited(
+      yield_limiter_, obs::LogLevel::info, "leadership_offered",
+      {{"group", context.options.id}, {"to", next}, {"why", "this node's cluster metadata is out of date"}});
 }
 
 void Leadership::begin_handover() {

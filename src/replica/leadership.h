@@ -9,6 +9,7 @@
 
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
+#include "esc/obs/log.h"
 #include "esc/raft/effects.h"
 
 namespace esc::replica {
@@ -50,6 +51,7 @@ class Leadership {
   [[nodiscard]] bool stays(NodeId node) const;
   // Returns true if the members have moved since this replica last took part (placement_rules.h).
   [[nodiscard]] bool is_outdated() const;
+  void yield_without_catalog(Nanos now);
 
   RaftGroupParts& parts_;
   Term noop_term_;
@@ -65,6 +67,10 @@ class Leadership {
   // The backoff before the next transfer to the preferred node. It doubles after each failed transfer.
   Nanos balance_pause_ = 0;
   Nanos full_since_ = 0;  // when the disk became full, or 0 if it is not full
+  Nanos yield_at_ = 0;    // 0 unless this node is the leader and its catalog is out of date
+  std::size_t yields_ = 0;
+  bool yielding_ = false;
+  obs::LogLimiter yield_limiter_{.burst = 1, .interval = 60 * kSecond};
 };
 
 }  // namespace esc::replica

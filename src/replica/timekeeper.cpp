@@ -81,7 +81,8 @@ void Timekeeper::on_report(NodeId from, ByteView payload) {
   next_look_ = 0;
 }
 
-// Logs a clock difference only in Raft group 0, so that it appears once per node.
+// Logs a clock difference only in Raft group 0, so that it appears once per node. The node of a moved Raft
+// group may lack Raft group 0.
 void Timekeeper::report(WallMs ahead_ms) {
   RaftGroupContext& context = group_.context;
   const bool alone = peers_ == nullptr;
@@ -89,7 +90,7 @@ void Timekeeper::report(WallMs ahead_ms) {
   if (differs_ == (ahead_ms != 0)) return;
   differs_ = ahead_ms != 0;
   if (differs_ && !was_off) ++context.stats.clock_differences;
-  if (context.options.id != RaftGroupId(0)) return;
+  if (context.options.id != RaftGroupId(0) && (alone || peers_->placement().nodes.empty())) return;
   if (!differs_) {
     context.logger.info("clock_agrees", {{"what", "this node uses its own clock again"}});
     return;

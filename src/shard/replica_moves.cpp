@@ -45,7 +45,9 @@ std::uint32_t ReplicaMoves::do_work(Nanos now) {
 }
 
 void ReplicaMoves::close_obsolete() {
-  const auto obsolete = std::ranges::find_if(shard_.groups(), &replica::RaftGroup::obsolete);
+  const auto obsolete = std::ranges::find_if(shard_.groups(), [this](const auto& group) {
+    return group->obsolete() && shard_.broker().may_remove_group(group->id());
+  });
   if (obsolete == shard_.groups().end()) return;
   const RaftGroupId id = (*obsolete)->id();
   const bool abandoned = (*obsolete)->abandoned();

@@ -6,7 +6,9 @@
 #include <algorithm>
 
 #include "esc/broker/lifecycle.h"
+#include "esc/catalog/placement.h"
 #include "esc/shard/side_thread.h"
+#include "layout_file.h"
 #include "peer_listener.h"
 #include "raft_group_growth.h"
 #include "replica_moves.h"
@@ -191,21 +193,33 @@ std::uint32_t Shard::run_node_links(Nanos now) {
   if (std::exchange(linked_nodes_version_, cluster.nodes_version()) != cluster.nodes_version())
     node_links_->set_nodes(cluster.catalog().nodes());
   node_links_->set_level(cluster.level());
+  if (now >= next_stand_in_) stand_in_for_catalog_group(now);
   return node_links_->do_work(now);
 }
 
-// Raft group 0 sends the rejection if this node has no replica of the requested Raft group.
+// A replica of a moved Raft group 0 has links only to its members.
+void Shard::stand_in_for_catalog_group(Nanos now) {
+  next_stand_in_ = now + 100 * kMillisecond;
+  node_links_->set_warns_of_outages(
+      !catalog::is_on_all_nodes(broker_.context().cluster().catalog(), catalog::kCatalogGroup));
+  if (groups_.find(catalog::kCatalogGroup) != nullptr) return;
+  if (const auto offset = broker::reported_clock(broker_)) on_clocks(catalog::kCatalogGroup, offset);
+}
+
+// Core 0 sends the rejection if this node has no replica of the requested Raft group.
 void Shard::receive_peer(PeerHandoff* visit) {
   replica::RaftGroup* target = groups_.find(visit->hello.group);
   if (target == nullptr) target = groups_.find(RaftGroupId(0));
-  if (target == nullptr) return post(CoreId(0), {.kind = MessageKind::peer, .visit = visit});
+  if (target == nullptr && options_.core != CoreId(0))
+    return post(CoreId(0), {.kind = MessageKind::peer, .visit = visit});
   const std::unique_ptr<PeerHandoff> owned(visit);
+  if (target == nullptr) return node_links_->accept(owned->hello, owned->socket);
   target->accept(owned->hello, owned->socket);
 }
 
 // --- RaftGroupOwner ---
 
-// Only Raft group 0, which every node has, sets the node's clock offset.
+// Only Raft group 0 sets the node's clock offset.
 void Shard::on_clocks(RaftGroupId group, std::optional<WallMs> distance) {
   if (group == RaftGroupId(0))
     control_.clocks.store(distance.value_or(NodeControl::kOwnClock), std::memory_order_relaxed);
@@ -276,6 +290,10 @@ void Shard::run() {
 bool Shard::start() {
   loop_.poll(0);  // binds the loop to this thread
   if (options_.core == CoreId(0)) growth_ = std::make_unique<RaftGroupGrowth>(node_, log_);
+  if (options_.core == CoreId(0) && !options_.peers.empty()) {
+    layout_file_ = std::make_unique<LayoutFile>(node_, *this, log_);
+    layout_file_->restore();
+  }
   if (Status status = groups_.recover(placement_.groups_of(options_.core)); !status) {
     control_.fail(status.error().message);
     return false;
@@ -319,7 +337,7 @@ std::uint32_t Shard::turn(Nanos now) {
   work +=
       mesh_.drain(options_.core, kMeshBudget, [this](CoreId, const Message& message) { handle(message); });
   if (growth_ != nullptr) work += growth_->do_work(now);
-  if (growth_ != nullptr && !growth_->check_catalog()) {
+  if (growth_ != nullptr && !check_catalog()) {
     mesh_.flush(options_.core);
     return work;
   }
@@ -327,6 +345,7 @@ std::uint32_t Shard::turn(Nanos now) {
   if (phase_ == Phase::stopped) return work;
   work += broker_.do_work(now);
   work += let_groups_work(now);
+  if (layout_file_ != nullptr && phase_ < Phase::draining) layout_file_->do_work(now);
   if (phase_ != Phase::recovered) work += moves_->do_work(now);
   if (node_links_ != nullptr) work += run_node_links(now);
   if (peer_listener_ != nullptr) work += peer_listener_->do_work(now);
@@ -337,6 +356,14 @@ std::uint32_t Shard::turn(Nanos now) {
   watch_disk(now);
   mesh_.flush(options_.core);
   return work;
+}
+
+bool Shard::check_catalog() {
+  if (!broker::catalog_is_abandoned(broker_)) return growth_->check_catalog();
+  control_.restarts.store(true, std::memory_order_relaxed);  // published by fail()
+  control_.fail(
+      "Raft group 0 has had a forced reconfiguration; the node restarts to load its cluster metadata");
+  return false;
 }
 
 // Nothing is written until all of the node's Raft groups have recovered, so a failed start changes no file.
@@ -384,6 +411,7 @@ std::uint32_t Shard::advance_phase(Nanos now) {
     case Phase::draining:
       if (!broker::drained(broker_, now) && now < drain_deadline_) return 0;
       if (moves_->busy() || (growth_ != nullptr && growth_->busy())) return 0;
+      if (layout_file_ != nullptr && layout_file_->busy()) return 0;
       broker_.close_all();
       control_.shards_drained.fetch_add(1, std::memory_order_acq_rel);
       phase_ = Phase::closing;

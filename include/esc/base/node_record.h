@@ -10,6 +10,8 @@
 
 namespace esc {
 
+inline constexpr std::size_t kClusterNodesMax = 64;
+
 struct NodeRecord {
   NodeId node{};
   std::string host{};  // address for clients

@@ -31,6 +31,8 @@ namespace esc::broker {
 class AuditTopic;
 class Canaries;
 class CatalogFollower;
+class CatalogServer;
+class CatalogSource;
 class Clients;
 class ControllerClient;
 class Coordinators;
@@ -45,6 +47,7 @@ class LimitSurvey;
 class Authenticator;
 class MetadataReceiver;
 class NodeLiveness;
+class NodeReports;
 class PlacementChecks;
 class ProduceQueue;
 class ProducerIds;
@@ -65,6 +68,8 @@ class Broker final : public replica::RaftGroupObserver {
 
   // --- called by the event loop of the core ----------------------------------------------------------
   void add_group(replica::RaftGroup& group);
+  // Returns false while the broker still needs an obsolete replica.
+  [[nodiscard]] bool may_remove_group(RaftGroupId id);
   // Stops passing work to a replica that has begun to close.
   void remove_group(const replica::RaftGroup& group);
   // Drops the state of a removed replica. Call it when the replica is destroyed, which must wait until
@@ -93,9 +98,10 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] Authenticator& authenticator() { return *authenticator_; }
   [[nodiscard]] Quotas& quotas() { return *quotas_; }
   [[nodiscard]] peer::Rpc& rpc();
-  // Only the controller's core may use these four. The last three exist once Raft group 0 is open.
-  [[nodiscard]] const controller::CommittedCatalog& committed_catalog() const { return *committed_catalog_; }
-  [[nodiscard]] const controller::Controller& controller() const { return *controller_; }
+  // Only the controller's core may use these five.
+  [[nodiscard]] const controller::Controller* controller() const { return controller_.get(); }  // may be null
+  [[nodiscard]] CatalogSource& catalog_source() { return *catalog_source_; }
+  [[nodiscard]] const NodeReports& node_reports() const;
   [[nodiscard]] CatalogFollower& catalog_follower() { return *catalog_follower_; }
   [[nodiscard]] const catalog::NodeReport* report_of(NodeId node) const;  // null if there is no current one
   [[nodiscard]] Coordinators& coordinators() { return *coordinators_; }
@@ -116,7 +122,9 @@ class Broker final : public replica::RaftGroupObserver {
   // published as the leader only after it is ready to assign offsets.
   void announce_leader(RaftGroupId group, NodeId leader, Term term);
   // Passes a service request or notification to its handler (services.h).
-  void serve(replica::RaftGroup& group, const peer::RpcCaller& caller, ByteView payload);
+  void serve(replica::RaftGroup* group, const peer::RpcCaller& caller, ByteView payload);
+  void serve_replica(replica::RaftGroup& group, const peer::RpcCaller& caller, ByteView payload);
+  void set_controller(std::unique_ptr<controller::Controller> local);
   std::uint32_t do_controller_work(Nanos now);
 
   CoreContext context_;
@@ -125,9 +133,11 @@ class Broker final : public replica::RaftGroupObserver {
   RequestManager request_manager_;
   std::unique_ptr<Authenticator> authenticator_;
   std::unique_ptr<controller::CommittedCatalog> committed_catalog_;
-  // The next five are null on other cores than the controller's.
+  // The next seven are null on other cores than the controller's.
   std::unique_ptr<ReportExchange> report_exchange_;
-  std::unique_ptr<controller::Controller> controller_;
+  std::unique_ptr<controller::Controller> controller_;  // also null without a replica of Raft group 0
+  std::unique_ptr<CatalogSource> catalog_source_;
+  std::unique_ptr<CatalogServer> catalog_server_;
   std::unique_ptr<CatalogFollower> catalog_follower_;
   std::unique_ptr<ControllerClient> controller_client_;
   std::unique_ptr<NodeLiveness> node_liveness_;

@@ -39,7 +39,7 @@ class Broker;
 class Gather;
 class Router;
 
-// The core that applies the catalog and runs the local replica of Raft group 0.
+// The core that follows the catalog, and runs the local replica of Raft group 0 if there is one.
 inline constexpr CoreId kControllerCore{0};
 
 // Returns a component of the broker. broker.cpp lists the components that callbacks may name.

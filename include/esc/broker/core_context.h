@@ -54,10 +54,8 @@ class CoreContext {
 
   [[nodiscard]] ClusterView& cluster() { return cluster_; }
   [[nodiscard]] const ClusterView& cluster() const { return cluster_; }
-  // Returns the highest replication factor, which is that of Raft group 0.
-  [[nodiscard]] std::size_t replication_factor() const {
-    return cluster_.replicas(catalog::kCatalogGroup).size();
-  }
+  // Returns the highest replication factor of any Raft group.
+  [[nodiscard]] std::size_t replication_factor() const;
   // Records whether this core's copy of the catalog (the cluster metadata) has caught up, and notifies the
   // core's Raft groups.
   void set_catalog_current(bool current);

@@ -24,9 +24,17 @@ void announce_port(Broker& broker, std::uint16_t port);
 // cluster member can start immediately. Call it on the core of Raft group 0 after all cores have started.
 [[nodiscard]] bool controller_may_start(Broker& broker);
 void start_controller(Broker& broker);
-// Returns the committed catalog, which may be ahead of the cores' copies. Call it on the core of Raft group
-// 0.
+// Gives the node its saved layout. Call it before start_controller(), and this function and the next three
+// only on the controller's core.
+void restore_layout(Broker& broker, catalog::Layout layout);
+// Returns the newest committed catalog on this node, which may be ahead of the cores' copies.
 [[nodiscard]] const catalog::Catalog& committed_catalog(Broker& broker);
+// Returns true if the node must restart, because Raft group 0 was forced to continue without the catalog that
+// the node has in memory.
+[[nodiscard]] bool catalog_is_abandoned(Broker& broker);
+// Returns the median of the nodes' wall clocks as an offset from the monotonic clock, or nullopt if too few
+// nodes have reported.
+[[nodiscard]] std::optional<WallMs> reported_clock(Broker& broker);
 // Returns true when the node may open its listeners. All cores must have received the catalog. A cluster
 // member also waits until its catalog is current and every Raft group has a leader. That wait has a timeout,
 // so that a node without a quorum eventually opens its listeners and responds to Metadata.

@@ -15,6 +15,7 @@
 #include "esc/catalog/command.h"
 #include "esc/catalog/node_options.h"
 #include "esc/catalog/raft_group_sizing.h"
+#include "esc/catalog/transfer_limits.h"
 #include "esc/controller/injected_bug.h"
 #include "esc/coord/options.h"
 #include "esc/obs/log.h"
@@ -51,6 +52,8 @@ enum class InjectedBug : std::uint8_t {
   join_not_awaited,          // acknowledges a transactional batch before the coordinator knows of it
   stable_is_high_watermark,  // serves open transactions to read_committed consumers
   any_report_names_leader,   // ignores the terms when two nodes report that they lead a Raft group
+  catalog_unconfirmed,       // trusts its catalog without the controller's confirmation
+  catalog_command_skipped,   // omits some commands when it sends its catalog to another node
   // A coordinator that has just lost leadership mistakes the new leader's Raft entries for its own.
   deposed_coordinator_responds,
   staged_offsets_stable  // returns a committed offset that an open transaction may change
@@ -107,7 +110,10 @@ struct BrokerOptions : catalog::NodeOptions {
   // The internal users with which the nodes' HTTP services authenticate (esc/auth/node_access.h). They are
   // not part of the replicated metadata.
   std::vector<catalog::User> node_users;
-  std::string nonce_entropy;         // random bytes for SCRAM nonces; empty in the simulator
+  std::string nonce_entropy;  // random bytes for SCRAM nonces; empty in the simulator
+  // True if ACLs were enforced at the last shutdown, and the node may start without a stored catalog. It then
+  // enforces them until it has one.
+  bool enforces_without_catalog = false;
   TokenValidator* tokens = nullptr;  // null if the node has no token issuer
   bool audit = false;                // enables the audit log (audit.h)
   bool audit_topic = false;          // also writes audit entries to a topic
@@ -129,6 +135,7 @@ struct BrokerOptions : catalog::NodeOptions {
   Nanos stall_timeout = 2 * kSecond;
   // How long a client request may wait for a Raft group to elect a leader. A normal election takes less time.
   Nanos leader_timeout = 500 * kMillisecond;
+  catalog::TransferLimits catalog_transfer;
   coord::Options groups_options;  // consumer group options
   txn::Options transactions;
   BugInjection<InjectedBug> injected_bug;

@@ -65,6 +65,8 @@ class RaftGroupTable {
   // These two store the knowledge of the local replica.
   void set_leader(RaftGroupId id, NodeId leader, Term term, Nanos now);
   void set_in_sync(RaftGroupId id, const std::vector<NodeId>& nodes);
+  // Lets the reports decide until the next set_leader(), whatever the last term of the replica was.
+  void close_replica(RaftGroupId id, Nanos now);
   void set_reported(RaftGroupId id, const KnownLeader& reported, Nanos now);
   void set_replicas(RaftGroupId id, std::vector<NodeId> nodes) {
     groups_[id.value()].replicas = std::move(nodes);
@@ -80,6 +82,7 @@ class RaftGroupTable {
 
     KnownLeader local;
     KnownLeader reported;
+    bool is_closed = false;
   };
 
   std::vector<Entry> groups_;  // indexed by Raft group id

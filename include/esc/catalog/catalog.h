@@ -1,7 +1,7 @@
 // The catalog is the cluster's replicated metadata: topics, nodes, dynamic settings, users, ACLs and quotas.
 // It is built deterministically from the log of Raft group 0.
 //
-// The CPU core that runs Raft group 0 applies each committed command. Every other core applies the same
+// Each replica of Raft group 0 applies the committed commands. Every core of every node applies the same
 // commands to its own copy, so lookups on the data path share no memory. Applying a log index twice has no
 // effect.
 //
@@ -17,6 +17,7 @@
 
 #include "esc/base/result.h"
 #include "esc/catalog/command.h"
+#include "esc/catalog/layout.h"
 
 namespace esc::catalog {
 
@@ -39,6 +40,10 @@ struct CatalogChange {
 
 class Catalog {
  public:
+  Catalog() = default;
+  // Makes an empty catalog, with the index 0, that has the nodes and the placements of a saved layout.
+  explicit Catalog(const Layout& layout) : nodes_(layout.nodes), placements_(layout.placements) {}
+
   // Applies a committed command. Ignores it if `index` was already applied or if it conflicts with an earlier
   // command, for example by creating a topic that exists or deleting one that does not.
   CatalogChange apply(Index index, ByteView command);

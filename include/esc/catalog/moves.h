@@ -1,4 +1,4 @@
-// The rules for beginning and ending the move of a Raft group, and for removing a node that had replicas
+// The rules for beginning and ending the move of a Raft group, and for adding and removing nodes
 // (docs/decisions/0067-replica-moves.md).
 #pragma once
 
@@ -14,6 +14,7 @@
 namespace esc::catalog {
 
 inline constexpr std::size_t kReplicasMin = 3;
+inline constexpr std::size_t kReplicasMax = 7;
 inline constexpr std::string_view kMovesNeedLevel =
     "moving replicas needs feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize";
 
@@ -32,6 +33,8 @@ using ClusterReports = std::map<NodeId, NodeReport>;
                                                                    const NodeOptions& options,
                                                                    const ClusterReports& reports);
 
+// Returns the reason why the placements do not allow one more node, or an empty string if they do.
+[[nodiscard]] std::string addition_problem(const Catalog& catalog, const NodeOptions& options);
 // Returns the reason why the placements do not allow the removal of the node, or an empty string if they do.
 [[nodiscard]] std::string removal_problem(const Catalog& catalog, NodeId node);
 // Returns true if the leader of every moved Raft group omits the node, and follows a catalog that has at

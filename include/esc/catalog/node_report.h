@@ -48,9 +48,11 @@ struct LedGroup {
   std::vector<ReportedMember> members{};  // the voters, then the learners
   std::vector<NodeId> in_sync{};          // ascending; empty until the leader has determined them
   Index catalog_index{};                  // the catalog that the leader's core has applied
+  PartitionId partition_max{};            // the highest id that the Raft group has ever had
   bool operator==(const LedGroup&) const = default;
   static void describe(auto& fields, auto& self) {
-    fields(self.group, self.term, self.configuration_index, self.members, self.in_sync, self.catalog_index);
+    fields(self.group, self.term, self.configuration_index, self.members, self.in_sync, self.catalog_index,
+           self.partition_max);
   }
 };
 
@@ -61,9 +63,14 @@ struct NodeReport {
   std::vector<std::uint8_t> load_percent{};  // indexed by core
   std::vector<ReportedReplica> replicas{};
   std::vector<LedGroup> led{};
+  // The catalog that the sender offers to other nodes. Both are 0 while that catalog is out of date, and
+  // while no Raft group has been moved.
+  Index catalog_index{};
+  Term catalog_term{};  // see FeedStatus::term
   bool operator==(const NodeReport&) const = default;
   static void describe(auto& fields, auto& self) {
-    fields(self.wall_ms, self.data_disk, self.wal_disk, self.load_percent, self.replicas, self.led);
+    fields(self.wall_ms, self.data_disk, self.wal_disk, self.load_percent, self.replicas, self.led,
+           self.catalog_index, self.catalog_term);
   }
 };
 

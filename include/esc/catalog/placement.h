@@ -33,6 +33,9 @@ namespace esc::catalog {
 // Returns the nodes that are to be the voters, sorted by id. They exclude those that are being
 // decommissioned.
 [[nodiscard]] std::vector<NodeId> placed_nodes(const Placement& placement, std::span<const NodeRecord> nodes);
+[[nodiscard]] bool is_on_all_nodes(const Catalog& catalog, RaftGroupId group);
+// Returns the number of replicas that the Raft group is to have in a cluster of `nodes` nodes.
+[[nodiscard]] std::size_t placed_count(const Catalog& catalog, std::size_t nodes, RaftGroupId group);
 // Returns true if the node is to have a replica of the Raft group.
 [[nodiscard]] bool is_placed(const Catalog& catalog, RaftGroupId group, NodeId node);
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -30,6 +31,10 @@ struct ValidationContext {
   FeatureLevel level{};
   WallMs now = 0;
   std::vector<RaftGroupId> groups_in_use{};  // the Raft groups that can receive new partitions; not empty
+  // After a forced reconfiguration of Raft group 0, the other Raft groups may have partitions that the
+  // catalog has lost. This map then has the highest partition id of each Raft group with a leader. It is
+  // empty otherwise.
+  std::map<RaftGroupId, PartitionId> partition_max{};
   Prng& prng;
   // Called when a limit rejects a request. `subject` names the resource, such as "topic orders".
   std::function<void(Limit, const std::string& subject)> on_limit{};

@@ -68,7 +68,7 @@ struct Coordinator {
 class Contacts {
  public:
   using Time = std::chrono::steady_clock::time_point;
-  static constexpr std::size_t kNodesMax = 16;  // the number of remembered addresses
+  static constexpr std::size_t kNodesMax = 64;  // the number of remembered addresses
   static constexpr std::chrono::seconds kAvoided{1};
 
   // Adds the nodes in `metadata`. Known nodes that are missing from `metadata` are kept, because the response

@@ -5,7 +5,6 @@
 // Threading: the controller's core.
 #pragma once
 
-#include <deque>
 #include <optional>
 #include <vector>
 
@@ -19,24 +18,24 @@ class CommittedCatalog final : public replica::StateMachine {
  public:
   CommittedCatalog() : StateMachine(logfmt::EntryKind::metadata, StateTable::catalog) {}
 
-  [[nodiscard]] const catalog::Catalog& state() const { return state_; }
+  [[nodiscard]] const catalog::Catalog& state() const { return catalog_.state(); }
 
-  [[nodiscard]] bool apply(Index index, WallMs timestamp, ByteView command) override;
+  [[nodiscard]] bool apply(Index index, WallMs, ByteView command) override {
+    return catalog_.apply(index, command);
+  }
   // Writes the whole catalog as one record, unless it is unchanged and `everything` is false.
   void begin_saving(StateRecords& out, bool everything) override;
-  void save(std::vector<std::byte>& out) const override { state_.save(out); }
-  [[nodiscard]] Status load(ByteView state) override;
+  void save(std::vector<std::byte>& out) const override { state().save(out); }
+  [[nodiscard]] Status load(ByteView saved) override { return catalog_.load(saved); }
 
   // Implements catalog::Feed::next().
-  [[nodiscard]] std::optional<catalog::Update> next(std::optional<Index> known);
+  [[nodiscard]] std::optional<catalog::Update> next(std::optional<Index> known) {
+    return catalog_.next(known);
+  }
 
  private:
-  catalog::Catalog state_;
-  Index saved_{0};  // the index that `state_` had applied when it was last written to a checkpoint
-  // The commands that the feed's reader has not taken. They wait here because they arrive inside the Raft
-  // group's commit. `unread_after_` is the catalog index before the first one, or nullopt without a reader.
-  std::deque<catalog::Update> unread_;
-  std::optional<Index> unread_after_;
+  catalog::QueuedCatalog catalog_;  // commands wait in it, because they arrive inside the Raft group's commit
+  Index saved_{0};                  // the index of the catalog when it was last written to a checkpoint
 };
 
 }  // namespace esc::controller

@@ -38,6 +38,9 @@ class Controller final : public catalog::Feed {
   // Until `progress.started` is true, the controller only sets the feature level of a new cluster.
   std::uint32_t do_work(Nanos now, const HostProgress& progress);
 
+  [[nodiscard]] const catalog::Catalog& committed() const;
+  // Returns true if no operation or callback is pending, so that the object may be destroyed.
+  [[nodiscard]] bool idle() const;
   [[nodiscard]] bool leading() const;
   // Returns true if a new cluster is about to set its initial feature level.
   [[nodiscard]] bool initial_level_pending() const;

@@ -30,6 +30,9 @@ struct Host {
   std::function<std::uint32_t()> cores;
   std::function<WallMs()> time;
   std::function<bool()> shutting_down;
+  std::function<bool(NodeId)> linked;
+  // Returns the highest feature level that the node supported when it was last connected, or 0.
+  std::function<FeatureLevel(NodeId)> level_max;
   // Returns true if this node has seen a leader of the Raft group since it started.
   std::function<bool(RaftGroupId)> had_leader;
   std::function<catalog::ClusterReports()> reports;

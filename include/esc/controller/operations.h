@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,8 @@ namespace esc::controller {
 
 // How long an operation waits for Raft group 0 to elect a leader.
 inline constexpr Nanos kLeaderTimeout = 2 * kSecond;
+inline constexpr std::string_view kNotController =
+    "this node is not the controller; see controller_id in the metadata";
 
 struct Operation {
   std::function<void()> on_complete{};  // may destroy the operation

@@ -154,6 +154,7 @@ class Survey {
   void note(const ops::History::Mark& mark);
   void record();
   void add_nodes(std::vector<Measurement>& measured) const;
+  [[nodiscard]] std::size_t displaced() const;
   void add_groups(std::vector<Measurement>& measured) const;
   void add_topics(std::vector<Measurement>& measured) const;
 

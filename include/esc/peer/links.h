@@ -178,6 +178,9 @@ class Links {
   // Limits dialing to these peers, and lets the others dial this node. An empty list, the default, selects
   // all.
   void set_dialed_peers(std::vector<NodeId> nodes) { dialed_peers_ = std::move(nodes); }
+  // Selects the log level of an unreachable peer. By default, only the links of Raft group 0 warn, so that an
+  // outage causes one warning.
+  void set_warns_of_outages(bool warns) { warns_of_outages_ = warns; }
   // Sets the nodes whose connections are rejected with Rejection::removed.
   void set_removed(std::vector<NodeId> nodes) { removed_ = std::move(nodes); }
 
@@ -291,6 +294,7 @@ class Links {
   std::vector<NodeId> removed_;
   std::vector<NodeId> dialed_peers_;
   bool dialing_ = true;
+  bool warns_of_outages_;
   bool shut_down_ = false;
   // True while peers_ contains removed peers that have not been freed yet.
   bool peers_removed_ = false;

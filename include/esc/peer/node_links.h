@@ -36,9 +36,12 @@ class NodeLinks final : private LinkHandler {
   void set_nodes(const NodeList& nodes);
   // Sets the cluster's feature level.
   void set_level(FeatureLevel level);
+  void set_warns_of_outages(bool warns) { links_.set_warns_of_outages(warns); }
+  // A Hello for a Raft group gets Rejection::wrong_group.
   void accept(const Hello& hello, io::AcceptedSocket socket) { links_.accept(hello, socket); }
 
   [[nodiscard]] bool up(NodeId node) const { return links_.up(node); }
+  [[nodiscard]] FeatureLevel level_max(NodeId node) const { return FeatureLevel(links_.version_max(node)); }
   // Queues a copy of the message. Returns false if the link is down or has no room for it.
   [[nodiscard]] bool send(RpcAddress to, Service service, ByteView payload);
 

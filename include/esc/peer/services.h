@@ -39,6 +39,8 @@ inline constexpr std::uint16_t kServiceLagRequest = 90;
 inline constexpr std::uint16_t kServiceLag = 91;
 inline constexpr std::uint16_t kServiceAbortRequest = 92;
 inline constexpr std::uint16_t kServiceAbort = 93;
+inline constexpr std::uint16_t kServiceCatalogRequest = 94;
+inline constexpr std::uint16_t kServiceCatalog = 95;
 
 // Returns true if the message belongs to a pending call of Rpc, and false if it needs a handler.
 [[nodiscard]] constexpr bool is_response(std::uint16_t kind) {
@@ -53,6 +55,7 @@ inline constexpr std::uint16_t kServiceAbort = 93;
     case kServiceCatalogIndex:
     case kServiceLag:
     case kServiceAbort:
+    case kServiceCatalog:
     case kServiceCores: return true;
     default: return false;
   }

@@ -19,6 +19,9 @@
 
 namespace esc::replica {
 
+// Returns true if a forced reconfiguration lies between two terms of a Raft group.
+[[nodiscard]] bool was_forced_between(Term earlier, Term later);
+
 struct ReplicaLocation {
   std::string data_directory;  // the Raft group's directory
   wal::Options wal;            // the WAL options that the node uses (directory and identity)

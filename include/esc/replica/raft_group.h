@@ -179,7 +179,8 @@ class RaftGroup final {
   // connected since startup.
   [[nodiscard]] FeatureLevel level_max(NodeId node) const;
   // Sets whether this node's catalog (the cluster metadata) is up to date. The default is true. While it is
-  // false, the node cannot serve clients as a leader, so it lets other nodes win elections first.
+  // false, the node cannot serve clients as a leader, so it lets other nodes win elections first and offers
+  // them its leadership.
   void set_catalog_current(bool current);
   // Returns the start number of `node`. Each replica increments this durable counter at startup and
   // periodically afterward, so a lower number reveals that its data was replaced by an older copy

@@ -35,6 +35,7 @@
 
 namespace esc::shard {
 
+class LayoutFile;
 class Node;
 struct PeerHandoff;
 class PeerListener;
@@ -83,7 +84,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
     return groups_.all();
   }
 
-  // RaftGroupGrowth and ReplicaMoves use the following functions.
+  // RaftGroupGrowth, ReplicaMoves and LayoutFile use the following functions.
   [[nodiscard]] RaftGroupManager& group_manager() { return groups_; }
   [[nodiscard]] const RaftGroupPlacement& placement() const { return placement_; }
   [[nodiscard]] LeaderShare leader_share() const;
@@ -130,6 +131,10 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   void open_peer_listener();
   void open_node_links();
   std::uint32_t run_node_links(Nanos now);
+  // Does for the whole node what a replica of Raft group 0 would do.
+  void stand_in_for_catalog_group(Nanos now);
+  // Returns false, and usually requests a restart, if the cores must not get the newest catalog.
+  [[nodiscard]] bool check_catalog();
   void receive_peer(PeerHandoff* visit);
   void post(CoreId to, const Message& message);
   std::uint32_t flush_outbox();
@@ -153,7 +158,8 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   RaftGroupManager groups_;
   std::unique_ptr<ReplicaMoves> moves_;
   std::unique_ptr<RaftGroupGrowth> growth_;      // set only on core 0
-  std::unique_ptr<PeerListener> peer_listener_;  // set only on core 0 of a node that has peers
+  std::unique_ptr<LayoutFile> layout_file_;      // set only on core 0 of a node that has peers
+  std::unique_ptr<PeerListener> peer_listener_;  // likewise
   std::unique_ptr<peer::NodeLinks> node_links_;  // likewise
   std::uint64_t linked_nodes_version_ = 0;       // the node list that `node_links_` has
   struct Pending {
@@ -172,6 +178,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   Nanos drain_deadline_ = 0;
   ReadLimit read_limit_;
   Nanos next_disk_watch_ = 0;
+  Nanos next_stand_in_ = 0;
   Nanos disk_hangs_since_ = 0;  // start of the current disk stall, or 0 if there is none
   // The last time at which at least one Raft group had a leader, or 0 if none has had one. Only core 0 uses
   // it.

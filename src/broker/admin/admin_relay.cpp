@@ -81,6 +81,12 @@ std::uint32_t AdminRelay::do_work(const View& view) {
   return poll_waiting_calls(waiting_, [&](AdminCall& call) { return advance(call, view); });
 }
 
+bool AdminRelay::has_revocation() {
+  bool found = false;
+  waiting_.for_each([&found](const AdminCall& call) { found = found || call.revoked_at != 0; });
+  return found;
+}
+
 bool AdminRelay::advance(AdminCall& call, const View& view) {
   // A node that stops does not wait for the leader's response, so the leader may have applied the request.
   if (call.asked != NodeId(0) && (view.shutting_down || should_stop_waiting(call, view)))

@@ -52,6 +52,8 @@ class AdminRelay {
   // not forwarded.
   void take(AdminCall& call, Nanos now);
   std::uint32_t do_work(const View& view);
+  // Returns true if this node has applied a revocation for one of the calls.
+  [[nodiscard]] bool has_revocation();
 
  private:
   // Returns true if the relay has finished with the call.

@@ -37,6 +37,7 @@ std::uint32_t CatalogFollower::send_updates() {
     ++count;
     ESC_ASSERT(sent_ < update->index);
     sent_ = update->index;
+    server_.add(*update);
     call_every_core<MetadataCall, &MetadataReceiver::receive>(
         context_.router(), *std::move(update),
         [this](const catalog::Update& done, const auto&) { applied_ = std::max(applied(), done.index); });
@@ -49,7 +50,8 @@ void CatalogFollower::watch_age(Nanos now) {
                   .leader_known = status_.leader != NodeId(0),
                   .caught_up = status_.caught_up,
                   .committed_change = status_.newest,
-                  .known = applied()}))
+                  .known = applied(),
+                  .lagging = status_.lagging}))
     return;
   context_.log().info("catalog_current", {{"current", age_.current()}, {"index", status_.newest}});
   notify_every_core(context_.router(),

@@ -1,7 +1,7 @@
 // Keeps the catalog (the cluster metadata) and the feature level of every core up to date. It reads only a
 // catalog::Feed, and no replica.
 //
-//   catalog::Feed -> CatalogFollower -> MetadataReceiver on each core
+//   catalog::Feed -> CatalogFollower -> MetadataReceiver on each core, and CatalogServer
 //
 // Threading: the controller's core.
 #pragma once
@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "catalog_age.h"
+#include "catalog_server.h"
 #include "esc/broker/core_context.h"
 #include "esc/catalog/feed.h"
 
@@ -16,7 +17,8 @@ namespace esc::broker {
 
 class CatalogFollower {
  public:
-  CatalogFollower(CoreContext& context, catalog::Feed& feed) : context_(context), feed_(feed) {}
+  CatalogFollower(CoreContext& context, catalog::Feed& feed, CatalogServer& server)
+      : context_(context), feed_(feed), server_(server) {}
 
   // Begins to follow the feed. Call it only after all cores have started.
   void start();
@@ -34,6 +36,7 @@ class CatalogFollower {
   [[nodiscard]] FeatureLevel level() const { return level_; }
   // Returns the leader of Raft group 0 as of the last do_work(), or 0 if it is unknown.
   [[nodiscard]] NodeId leader() const { return status_.leader; }
+  [[nodiscard]] Term term() const { return status_.term; }
 
  private:
   void send_level();
@@ -43,6 +46,7 @@ class CatalogFollower {
 
   CoreContext& context_;
   catalog::Feed& feed_;
+  CatalogServer& server_;
   catalog::FeedStatus status_;
   CatalogAge age_;
   std::optional<Nanos> started_at_;

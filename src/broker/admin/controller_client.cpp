@@ -14,11 +14,10 @@ void finish_admin_call(Broker& origin, AdminCall& call) {
 }  // namespace
 
 ControllerClient::ControllerClient(CoreContext& context, ServiceRouter& services,
-                                   const CatalogFollower& follower, controller::Controller& local)
+                                   const CatalogFollower& follower)
     : context_(context),
       services_(services),
       follower_(follower),
-      local_(local),
       authorization_(context, services.rpc()),
       addresses_(context.options().own_record()),
       relay_(services.rpc(), {.links_to = [&services](NodeId node) { return services.links_to(node); },
@@ -26,27 +25,53 @@ ControllerClient::ControllerClient(CoreContext& context, ServiceRouter& services
                                   [&services](NodeId node) {
                                     return services.level_max(node) >= controller::kLevelOfCatalogProgress;
                                   },
-                              .apply_change = [&local](AdminCall& call) { local.submit(call); },
-                              .reply = [&local](AdminCall& call) { local.complete(call); }}) {}
+                              .apply_change = [this](AdminCall& call) { local_->submit(call); },
+                              .reply = [this](AdminCall& call) { complete(call); }}) {}
 
 template <class Operation>
-void ControllerClient::submit(ControllerCall<Operation>& call) {
+void ControllerClient::reply_on_completion(ControllerCall<Operation>& call) {
   call.on_complete = [this, &call] { context_.router().reply(call); };
-  local_.submit(call);
+}
+
+void ControllerClient::complete(AdminCall& call) {
+  if (local_ != nullptr) return local_->complete(call);
+  call.complete();
 }
 
 void ControllerClient::change_catalog(AdminCall& call) {
   call.still_allowed = [this, &call] { return still_allowed(context_, call); };
   call.forward = [this, &call] { relay_.take(call, context_.env().clock.now()); };
-  submit(call);
+  reply_on_completion(call);
+  if (local_ != nullptr) return local_->submit(call);
+  if (call.automatic && follower_.leader() == NodeId(0)) {
+    call.settle_rejected();
+    call.settle_all(wire::ErrorCode::not_controller, controller::kNotController);
+  }
+  call.forward();
 }
 
 void ControllerClient::change_nodes(NodeChangeCall& call) {
-  submit(call);
+  reply_on_completion(call);
+  if (local_ != nullptr) return local_->submit(call);
+  call.code = wire::ErrorCode::not_controller;
+  call.message = controller::kNotController;
+  call.complete();
 }
 
 void ControllerClient::request_levels(FeatureLevelCall& call) {
-  submit(call);
+  reply_on_completion(call);
+  if (local_ != nullptr) return local_->submit(call);
+  for (const NodeView& view : context_.cluster().nodes()) {
+    const NodeId node = view.record.node;
+    const bool is_seen = node == context_.options().node || services_.linked(node);
+    call.nodes.push_back(
+        {node, is_seen ? services_.level_max(node) : FeatureLevel(0), context_.env().clock.now()});
+  }
+  if (call.finalize) {
+    call.code = wire::ErrorCode::not_controller;
+    call.message = controller::kNotController;
+  }
+  call.complete();
 }
 
 std::uint32_t ControllerClient::do_work(Nanos now) {
@@ -59,7 +84,7 @@ std::uint32_t ControllerClient::do_work(Nanos now) {
   if (!follower_.started()) return 0;
   return relay_.do_work({.now = now,
                          .leader = leader,
-                         .leading = local_.leading(),
+                         .leading = local_ != nullptr && local_->leading(),
                          .shutting_down = context_.shutting_down(),
                          .known = follower_.applied()});
 }

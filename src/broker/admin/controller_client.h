@@ -1,8 +1,8 @@
 // Handles everything that this node sends to the controller, which is the leader of Raft group 0: the
 // operations of clients, lease requests, its addresses, and how far it has applied the catalog.
 //
-// An operation goes to the local controller::Controller first. If that is not the leader, an AdminCall
-// continues through the AdminRelay, and the other operations fail with NOT_CONTROLLER (41).
+// An operation goes to the local controller::Controller first. If there is none, or if it is not the leader,
+// an AdminCall continues through the AdminRelay, and the other operations fail with NOT_CONTROLLER (41).
 //
 // Threading: the controller's core.
 #pragma once
@@ -22,8 +22,12 @@ namespace esc::broker {
 
 class ControllerClient {
  public:
-  ControllerClient(CoreContext& context, ServiceRouter& services, const CatalogFollower& follower,
-                   controller::Controller& local);
+  ControllerClient(CoreContext& context, ServiceRouter& services, const CatalogFollower& follower);
+
+  // `local` is null while the node has no replica of Raft group 0.
+  void set_controller(controller::Controller* local) { local_ = local; }
+  // Returns true if a forwarded call must return to the local controller.
+  [[nodiscard]] bool needs_controller() { return relay_.has_revocation(); }
 
   // Each of these replies to the call when the operation is complete.
   void change_catalog(AdminCall& call);
@@ -34,7 +38,8 @@ class ControllerClient {
 
  private:
   template <class Operation>
-  void submit(ControllerCall<Operation>& call);
+  void reply_on_completion(ControllerCall<Operation>& call);
+  void complete(AdminCall& call);
   // `leader` is another node.
   void report_address(Nanos now, NodeId leader);
   void report_progress(NodeId leader);
@@ -42,7 +47,7 @@ class ControllerClient {
   CoreContext& context_;
   ServiceRouter& services_;
   const CatalogFollower& follower_;
-  controller::Controller& local_;
+  controller::Controller* local_ = nullptr;
   AuthorizationWatch authorization_;
   AddressReporter addresses_;
   AdminRelay relay_;

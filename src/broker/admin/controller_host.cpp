@@ -35,12 +35,13 @@ void find_member(Router& router, NodeId node, std::function<void(bool)> then) {
 
 }  // namespace
 
-controller::Host controller_host(CoreContext& context, peer::Rpc& rpc, const ReportExchange& reports) {
+controller::Host controller_host(CoreContext& context, ServiceRouter& services,
+                                 const ReportExchange& reports) {
   const BrokerOptions& options = context.options();
   Router& router = context.router();
   return {.env = context.env(),
           .log = context.log(),
-          .rpc = rpc,
+          .rpc = services.rpc(),
           .options = options,
           .file_options = context.file_options(),
           .consumer_times = options.groups_options.consumer_times,
@@ -50,6 +51,8 @@ controller::Host controller_host(CoreContext& context, peer::Rpc& rpc, const Rep
           .cores = [&router] { return router.cores(); },
           .time = [&router] { return router.time(); },
           .shutting_down = [&context] { return context.shutting_down(); },
+          .linked = [&services](NodeId node) { return services.linked(node); },
+          .level_max = [&services](NodeId node) { return services.level_max(node); },
           .had_leader = [&router](RaftGroupId id) { return router.group_table().had_leader(id); },
           .reports = [&reports] { return reports.cluster_reports(); },
           .find_member = std::bind_front(&find_member, std::ref(router)),

@@ -7,8 +7,9 @@
 namespace esc::broker {
 
 class ReportExchange;
+class ServiceRouter;
 
-[[nodiscard]] controller::Host controller_host(CoreContext& context, peer::Rpc& rpc,
+[[nodiscard]] controller::Host controller_host(CoreContext& context, ServiceRouter& services,
                                                const ReportExchange& reports);
 
 }  // namespace esc::broker

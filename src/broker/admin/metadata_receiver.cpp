@@ -10,8 +10,10 @@ namespace esc::broker {
 
 namespace {
 
+// An old catalog without a node list leaves the configured nodes in the view, and these may be too many.
 raft::Configuration staying_nodes(const ClusterView& cluster) {
   raft::Configuration members;
+  if (cluster.nodes().size() > raft::kVotersMax) return members;
   for (const NodeView& node : cluster.nodes()) {
     if (!node.record.leaving) members.voters.push_back(node.record.node);
   }
@@ -83,8 +85,7 @@ void MetadataReceiver::notify_all_partitions() {
 }
 
 void MetadataReceiver::on_group_added(replica::RaftGroup& group) {
-  // The leader of Raft group 0 has the newest catalog. Other leaders need PlacementChecks.
-  if (group.id() != catalog::kCatalogGroup) group.confirm_placement(Term(0));
+  group.confirm_placement(Term(0));  // makes its leader wait for PlacementChecks
   // At startup, the catalog arrives after the Raft groups.
   if (reconciler_.version() > 0 && context_.options().injected_bug != InjectedBug::added_group_uninformed)
     notify_group(group, true);
@@ -103,8 +104,10 @@ void MetadataReceiver::notify_group(replica::RaftGroup& group, bool new_nodes) {
   group.set_copy_rate(context_.options().copy_bytes_per_second);
   group.set_preferred_leader(cluster.chosen_leader(group.id()));
   const std::uint32_t id = group.id().value();
-  if (const Placement* const placement = cluster.catalog().placement(group.id())) {
-    group.set_placement(*placement);
+  const Placement* const placement = cluster.catalog().placement(group.id());
+  // After a forced reconfiguration, the catalog may lack a placement of the saved layout.
+  group.set_placement(placement != nullptr ? *placement : Placement());
+  if (placement != nullptr) {
     group.set_initial_voters({});  // the Raft group has a history
   } else if (id >= context_.options().first_groups() && id < cluster.catalog().groups().groups) {
     // A Raft group added after bootstrap gets its voters only from a catalog recent enough to include it.

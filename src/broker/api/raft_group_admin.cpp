@@ -40,7 +40,8 @@ void handle_move_replicas(Broker& broker, Request& request) {
   // The controller may run an earlier release, which cannot decode the request.
   if (broker.context().cluster().level() < kLevelOfPlacements)
     return reject(wire::ErrorCode::policy_violation, catalog::kMovesNeedLevel);
-  if (asked->nodes.size() > raft::kVotersMax)
+  static_assert(catalog::kReplicasMax == raft::kVotersMax);
+  if (asked->nodes.size() > catalog::kReplicasMax)
     return reject(wire::ErrorCode::invalid_replica_assignment,
                   "a Raft group can have at most seven replicas");
   catalog::MoveReplicas move{.group = RaftGroupId(static_cast<std::uint32_t>(asked->raft_group))};

@@ -56,6 +56,7 @@ void handle_create_topics(Broker& broker, Request& request) {
   if (asked == nullptr) return;
   auto call = std::make_unique<AdminCall>(request, &respond_to_create_topics, asked->validate_only);
   const Access access(broker.context(), request);
+  const std::vector<NodeView>& nodes = broker.context().cluster().nodes();
   for (const auto& topic : asked->topics) {
     catalog::CreateTopic wanted{.topic = std::string(topic.name),
                                 .partitions = topic.num_partitions,
@@ -67,18 +68,17 @@ void handle_create_topics(Broker& broker, Request& request) {
     const bool for_canaries = makes_canaries(broker.context().cluster(), access, wanted);
     // Only the Raft groups that are on every node can satisfy an assignment.
     if (!topic.assignments.empty() && !broker.context().cluster().catalog().placements().empty())
-      wanted.replication_factor = static_cast<std::int16_t>(broker.context().replication_factor());
+      wanted.replication_factor = static_cast<std::int16_t>(nodes.size());
     catalog::CatalogRequest& admin_request = call->admin_requests.emplace_back(std::move(wanted));
     if (!topic.assignments.empty() && (topic.num_partitions != -1 || topic.replication_factor != -1))
       admin_request.reject(
           wire::ErrorCode::invalid_request,
           "specify either a partition count and replication factor or a replica assignment, not both");
     for (const auto& assignment : topic.assignments) {
-      if (names_every_replica(broker.context().cluster(), catalog::kCatalogGroup, assignment.broker_ids))
-        continue;
+      const auto id_of = [](const NodeView& node) { return to_wire(node.record.node); };
+      if (std::ranges::is_permutation(nodes, assignment.broker_ids, {}, id_of)) continue;
       admin_request.reject(wire::ErrorCode::invalid_replica_assignment,
-                           "an assignment must have all " +
-                               std::to_string(broker.context().replication_factor()) +
+                           "an assignment must have all " + std::to_string(nodes.size()) +
                                " nodes; list each node once, in any order");
     }
     if (!for_canaries) reject(admin_request, access.check_creation(topic.name));

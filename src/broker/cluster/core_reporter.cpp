@@ -9,6 +9,15 @@
 #include "report_exchange.h"
 
 namespace esc::broker {
+namespace {
+
+// Returns true if the controller needs LedGroup::catalog_index to end a move or the removal of a node.
+bool awaits_catalog_index(const catalog::Catalog& catalog) {
+  return std::ranges::any_of(catalog.placements(), [](const auto& entry) { return entry.second.moving(); }) ||
+         std::ranges::any_of(catalog.nodes().nodes, &NodeRecord::leaving);
+}
+
+}  // namespace
 
 void StoredBytes::step(const replica::RaftGroup& group) {
   const std::vector<replica::Partition*>& partitions = group.partitions();
@@ -29,6 +38,12 @@ void CoreReporter::do_work(Nanos now) {
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     stored_[group->id()].step(*group);
     if (group->leading()) led.push_back(describe_led(*group));
+  }
+  // With many nodes, a report for every change of the catalog would cost too many messages.
+  const bool awaits_index = awaits_catalog_index(context_.cluster().catalog());
+  for (std::size_t i = 0; i < std::min(led.size(), led_.size()); ++i) {
+    led_[i].partition_max = led[i].partition_max;
+    if (!awaits_index) led_[i].catalog_index = led[i].catalog_index;
   }
   const bool changed = led != led_ || context_.local_groups().size() != replicas_;
   led_ = std::move(led);
@@ -66,7 +81,8 @@ catalog::LedGroup CoreReporter::describe_led(const replica::RaftGroup& group) co
                         .term = group.term(),
                         .configuration_index = index,
                         .in_sync = watch_.in_sync(group.id()),
-                        .catalog_index = context_.cluster().catalog().applied()};
+                        .catalog_index = context_.cluster().catalog().applied(),
+                        .partition_max = group.partition_max()};
   for (const NodeId node : members.voters)
     led.members.push_back({node, members.incarnation_of(node).value(), true});
   for (const NodeId node : members.learners)

@@ -41,4 +41,16 @@ std::vector<KnownLeader> NodeReports::leaders(std::uint32_t groups, NodeId self)
   return leaders;
 }
 
+// As in a Raft group, the own clock counts if it is near the median, because a report arrives with a delay.
+std::optional<WallMs> NodeReports::median_clock(WallMs own, std::size_t nodes) const {
+  constexpr WallMs kToleranceMs = 10'000;
+  std::vector<WallMs> offsets{own};
+  for (const auto& [node, received] : received_)
+    offsets.push_back(std::max<WallMs>(received.report.wall_ms, 0) - received.at / kMillisecond);
+  if (offsets.size() <= nodes / 2) return std::nullopt;
+  std::ranges::sort(offsets);
+  const WallMs median = std::clamp(own, offsets[(offsets.size() - 1) / 2], offsets[offsets.size() / 2]);
+  return median >= own - kToleranceMs && median <= own + kToleranceMs ? own : median;
+}
+
 }  // namespace esc::broker

@@ -8,7 +8,7 @@
 // A paused process (SIGSTOP) keeps its links and stays listed. Only the Raft leader notices the pause, and
 // this class does not consult the leader.
 //
-// Threading: the core of Raft group 0, whose links are watched. The caller supplies the time and the link
+// Threading: the controller's core. The caller supplies the time and the link
 // state.
 #pragma once
 

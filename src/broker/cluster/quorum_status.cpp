@@ -35,7 +35,7 @@ QuorumView decode(const peer::RpcResponse& response) {
   view.term = Term(reader.number<std::uint64_t>());
   view.committed = Index(reader.number<std::uint64_t>());
   const std::uint32_t members = reader.count(29);
-  for (std::uint32_t i = 0; i < members && !view.members.full(); ++i) {
+  for (std::uint32_t i = 0; i < members && i < kClusterNodesMax; ++i) {
     QuorumMember member;
     member.node = NodeId(reader.number<std::uint32_t>());
     member.is_voter = reader.number<std::uint8_t>() != 0;
@@ -47,7 +47,7 @@ QuorumView decode(const peer::RpcResponse& response) {
   return reader.at_end() ? view : QuorumView{};
 }
 
-QuorumView quorum_of(CoreContext& context, const raft::Core& core) {
+QuorumView quorum_of(CoreContext& context, const raft::Core& core, const NodeReports& reports) {
   const raft::Configuration& members = core.configuration();
   const Nanos now = context.env().clock.now();
   QuorumView view{
@@ -62,6 +62,13 @@ QuorumView quorum_of(CoreContext& context, const raft::Core& core) {
   add(view.leader, core.last_index(), 0);
   for (const raft::Progress& peer : core.peers())
     add(peer.node, peer.received, peer.last_contact == 0 ? -1 : (now - peer.last_contact) / kMillisecond);
+  // The Raft log also has records, which a node does not need in order to have the newest catalog.
+  for (const auto& [node, received] : reports.all()) {
+    const Index offered = received.report.catalog_index;
+    if (members.contains(node) || offered == Index(0)) continue;
+    add(node, offered >= context.cluster().catalog().applied() ? view.committed : offered,
+        (now - received.at) / kMillisecond);
+  }
   return view;
 }
 
@@ -75,10 +82,10 @@ void request_quorum(peer::Rpc& rpc, std::function<void(const QuorumView&)> done)
 }
 
 void report_quorum(CoreContext& context, peer::Rpc& rpc, const replica::RaftGroup& group,
-                   const peer::RpcCaller& caller) {
+                   const NodeReports& reports, const peer::RpcCaller& caller) {
   if (!group.leading()) return;  // the caller resends to the next leader
   std::vector<std::byte> response;
-  encode(quorum_of(context, group.core()), response);
+  encode(quorum_of(context, group.core(), reports), response);
   rpc.respond(caller, response);
 }
 

@@ -2,11 +2,12 @@
 #pragma once
 
 #include <functional>
+#include <vector>
 
-#include "esc/base/fixed_vector.h"
 #include "esc/broker/core_context.h"
 #include "esc/peer/rpc.h"
 #include "esc/raft/configuration.h"
+#include "node_reports.h"
 
 namespace esc::broker {
 
@@ -22,13 +23,13 @@ struct QuorumView {
   NodeId leader;  // 0 if no leader has responded
   Term term;
   Index committed;
-  FixedVector<QuorumMember, raft::kPeersMax + 1> members;
+  std::vector<QuorumMember> members;  // includes the nodes that follow the catalog without a replica
 };
 
 // Asks the leader of Raft group 0. After a timeout, `done` gets an empty view.
 void request_quorum(peer::Rpc& rpc, std::function<void(const QuorumView&)> done);
 // Handles kServiceQuorumRequest.
 void report_quorum(CoreContext& context, peer::Rpc& rpc, const replica::RaftGroup& group,
-                   const peer::RpcCaller& caller);
+                   const NodeReports& reports, const peer::RpcCaller& caller);
 
 }  // namespace esc::broker

@@ -20,12 +20,12 @@ void ReportExchange::on_report(NodeId from, ByteView payload) {
   if (report && reports_.take(from, *std::move(report), context_.env().clock.now())) publish_leaders();
 }
 
-void ReportExchange::do_work(Nanos now) {
+void ReportExchange::do_work(Nanos now, Term catalog_term) {
   constexpr Nanos kLookInterval = 10 * kMillisecond;
   if (now < next_look_) return;
   next_look_ = now + kLookInterval;
-  const bool expired =
-      reports_.expire(now, [this](NodeId node) { return !services_.links_to(node).empty(); });
+  catalog_term_ = catalog_term;
+  const bool expired = reports_.expire(now, [this](NodeId node) { return services_.linked(node); });
   // A report may name a Raft group before this node's table has it.
   if (expired || published_groups_ != context_.router().group_table().size()) publish_leaders();
   if (!cores_.empty()) send_reports(now);
@@ -79,6 +79,11 @@ catalog::NodeReport ReportExchange::own_report() const {
   catalog::NodeReport report{.wall_ms = context_.env().clock.wall_ms(),
                              .data_disk = {disks.data.total_bytes, disks.data.free_bytes},
                              .wal_disk = {disks.log.total_bytes, disks.log.free_bytes}};
+  if (const ClusterView& cluster = context_.cluster();
+      cluster.current() && !cluster.catalog().placements().empty()) {
+    report.catalog_index = cluster.catalog().applied();
+    report.catalog_term = catalog_term_;
+  }
   for (const CoreReport& core : cores_) {
     report.load_percent.push_back(core.load_percent);
     report.replicas.insert(report.replicas.end(), core.replicas.begin(), core.replicas.end());

@@ -37,7 +37,8 @@ class ReportExchange {
   void on_core_report(CoreReportCall& call);
   // Handles kServiceNodeReport.
   void on_report(NodeId from, ByteView payload);
-  void do_work(Nanos now);
+  // `catalog_term` is catalog::FeedStatus::term.
+  void do_work(Nanos now, Term catalog_term);
 
   [[nodiscard]] const NodeReports& reports() const { return reports_; }
   [[nodiscard]] catalog::ClusterReports cluster_reports() const;
@@ -54,6 +55,7 @@ class ReportExchange {
   // The nodes that have been sent the current report, with their links at that time.
   std::map<NodeId, LinkSet> informed_;
   std::uint32_t published_groups_ = 0;  // the size of the RaftGroupTable at the last publish_leaders()
+  Term catalog_term_;
   Nanos next_look_ = 0;
   Nanos next_report_ = 0;
 };

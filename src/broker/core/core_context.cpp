@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "esc/catalog/placement.h"
 #include "settings.h"
 
 namespace esc::broker {
@@ -62,6 +63,13 @@ void CoreContext::raise_group_count(catalog::RaftGroupCount count) {
   cluster_.raise_group_count(count.groups);
 }
 
+std::size_t CoreContext::replication_factor() const {
+  std::size_t most = 0;
+  for (RaftGroupId id(0); id.value() < cluster_.group_count(); ++id)
+    most = std::max(most, catalog::placed_count(cluster_.catalog(), cluster_.nodes().size(), id));
+  return most;
+}
+
 void CoreContext::set_catalog_current(bool current) {
   cluster_.set_current(current);
   for (replica::RaftGroup* const group : local_groups_) {  // Raft group 0 stores the catalog itself
@@ -80,6 +88,8 @@ bool CoreContext::is_secured() const {
 bool CoreContext::adopt_settings() {
   const obs::LogLevel log_level = options_.log_level;
   catalog::take_settings(file_options_, cluster_.catalog(), options_);
+  if (options_.enforces_without_catalog && cluster_.catalog().applied() == Index(0))
+    options_.authorization = catalog::AuthorizationMode::on;
   if (is_controller_core()) log_settings(log_, file_options_, cluster_.catalog(), reported_settings_);
   if (options_.log_level != log_level) log_.set_level(options_.log_level);
   return cluster_.set_defaults(options_.topic_defaults);

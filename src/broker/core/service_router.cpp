@@ -28,18 +28,17 @@ ServiceRouter::~ServiceRouter() {
   context_.env().clock.disarm(to_self_timer_);
 }
 
-bool ServiceRouter::linked(NodeId node) const {
+LinkSet ServiceRouter::links_to(NodeId node) const {
   const replica::RaftGroup* const group = context_.router().replica_of(catalog::kCatalogGroup);
-  return group != nullptr && group->linked(node);
+  return {.group_link = group != nullptr && group->linked(node),
+          .node_link = node_links_ != nullptr && node_links_->up(node)};
 }
 
 FeatureLevel ServiceRouter::level_max(NodeId node) const {
   const replica::RaftGroup* const group = context_.router().replica_of(catalog::kCatalogGroup);
+  if (node == context_.options().node && group == nullptr) return kFeatureLevelMax;
+  if (node_links_ != nullptr && node_links_->up(node)) return node_links_->level_max(node);
   return group == nullptr ? FeatureLevel(0) : group->level_max(node);
-}
-
-LinkSet ServiceRouter::links_to(NodeId node) const {
-  return {.group_link = linked(node), .node_link = node_links_ != nullptr && node_links_->up(node)};
 }
 
 void ServiceRouter::set_local_leader(RaftGroupId group, NodeId leader, Term term) {
@@ -64,8 +63,11 @@ bool ServiceRouter::send(peer::RpcAddress to, peer::Service service, ByteView pa
     if (core) post(*core, envelope, payload);
     return core.has_value();
   }
-  if (context_.cluster().level() < peer::kLevelOfNodeLinks)
-    return route({to, service, Path::group_link}, payload);
+  if (context_.cluster().level() < peer::kLevelOfNodeLinks) {
+    // Only the controller's core can tell whether another node has already opened a node link.
+    const bool has_node_link = node_links_ != nullptr && node_links_->up(to.node);
+    return route({to, service, Path::group_link, has_node_link ? Path::node_link : Path::none}, payload);
+  }
   if (service.kind == peer::kServiceTransactions)
     return route({to, service, Path::group_link, Path::node_link}, payload);
   return route({to, service, Path::node_link, Path::group_link}, payload);
@@ -109,8 +111,9 @@ bool ServiceRouter::deliver(const Envelope& envelope, ByteView payload) {
     rpc_.on_response({address, service}, payload);
     return true;
   }
-  if (group != nullptr) serve_(*group, {address, service}, payload);
-  return group != nullptr;
+  if (group == nullptr && address.group != catalog::kCatalogGroup) return false;
+  serve_(group, {address, service}, payload);
+  return true;
 }
 
 bool ServiceRouter::fall_back(const Envelope& envelope, ByteView payload) {

@@ -4,7 +4,7 @@
 //   calling core -> core of the local replica -> link of that Raft group -> handler on the other node
 //
 // From feature level 4, a message takes the node link, or the Raft group's link if that fails. Transaction
-// messages try the links in the opposite order (decision 0066). Below that level, there are no node links.
+// messages try the links in the opposite order (decision 0066). So does a node that knows only a lower level.
 // A message to this node skips the link and reaches the same handler. A response returns to the core in its
 // tag.
 //
@@ -28,21 +28,20 @@ namespace esc::broker {
 
 class ServiceRouter final : private peer::RpcTransport {
  public:
-  // Handles a request or a notification, on the core of the replica that it addresses.
-  using Serve = std::function<void(replica::RaftGroup&, const peer::RpcCaller&, ByteView payload)>;
+  // Handles a request or a notification, on the core of the replica that it addresses. A message for Raft
+  // group 0 may concern the whole node, so it also arrives, with null, if the node has no such replica.
+  using Serve = std::function<void(replica::RaftGroup*, const peer::RpcCaller&, ByteView payload)>;
 
   ServiceRouter(CoreContext& context, Serve serve);
   ~ServiceRouter() override;
 
   [[nodiscard]] peer::Rpc& rpc() { return rpc_; }
   void use_node_links(peer::NodeLinks& links) { node_links_ = &links; }
-  // These two report on the link of Raft group 0 to the node, as in replica::RaftGroup. Only the controller's
-  // core has that link.
-  [[nodiscard]] bool linked(NodeId node) const;
-  [[nodiscard]] FeatureLevel level_max(NodeId node) const;
-  // Returns the links that can carry messages for Raft group 0 to the node. Only the controller's core has
-  // any.
+  // These three report on the links that can carry messages for Raft group 0 to the node. Only the
+  // controller's core has any.
   [[nodiscard]] LinkSet links_to(NodeId node) const;
+  [[nodiscard]] bool linked(NodeId node) const { return !links_to(node).empty(); }
+  [[nodiscard]] FeatureLevel level_max(NodeId node) const;  // as in replica::RaftGroup
   // These two update this core's RaftGroupTable, and resend the pending calls if the leader changes.
   void set_local_leader(RaftGroupId group, NodeId leader, Term term);
   void set_reported_leader(RaftGroupId group, const KnownLeader& reported);

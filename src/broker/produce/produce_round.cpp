@@ -56,6 +56,9 @@ ProduceTerms terms_of_topic(CoreContext& context, const Request& request, Produc
   // A streamed request may have started before the users and ACLs became stale.
   if (terms.rejected == wire::ErrorCode::none && !can_authorize_client(context, request))
     terms.rejected = wire::ErrorCode::request_timed_out;
+  // A streamed request does not wait for the catalog either.
+  if (terms.rejected == wire::ErrorCode::none && !context.cluster().current())
+    terms.rejected = wire::ErrorCode::not_leader_or_follower;
   if (terms.rejected == wire::ErrorCode::none && !topic.empty())
     terms.rejected = Access(context, request).check_topic(auth::Operation::write, topic);
   return terms;

@@ -79,8 +79,9 @@ bool Admission::remove_unplaced(Nanos now) {
       next = voter;
   }
   if (next == NodeId(0)) return false;
-  // Promoting first would make the majority larger while that voter cannot be part of it.
-  const bool before_promotion = replacement_ready && !responds(next, now);
+  // Promoting first would make the majority larger while that voter cannot be part of it, or would exceed the
+  // limit on voters.
+  const bool before_promotion = replacement_ready && (!responds(next, now) || members.voters.full());
   if (members.voters.size() + (before_promotion ? 1 : 0) <= placement.nodes.size() &&
       !group_.context.is_injected(InjectedBug::voter_removed_first))
     return false;

@@ -77,6 +77,11 @@ Result<LogEnd> read_end(io::Files& files, const ReplicaLocation& place,
 
 }  // namespace
 
+// Elections alone never advance the term this far.
+bool was_forced_between(Term earlier, Term later) {
+  return later.value() > earlier.value() + ForcedReconfiguration::kTermsSkipped / 2;
+}
+
 Result<ReconfigurationReport> inspect_reconfiguration(io::Files& files, const ReplicaLocation& place) {
   const auto absent = is_absent(files, place.data_directory);
   if (!absent) return std::unexpected(absent.error());

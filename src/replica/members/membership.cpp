@@ -1,6 +1,7 @@
 #include "membership.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "../log/checkpoint_format.h"
 #include "../paths.h"
@@ -46,6 +47,28 @@ void log_foreign_data(const RaftGroupContext& context) {
         "this node's data has a different Raft membership than the other nodes, so it predates a forced "
         "reconfiguration or belongs to another cluster"},
        {"fix", "correct data_dir, or back up the data directory and start this node with an empty one"}});
+}
+
+// Returns the cause and the fix for a replica that has no members.
+std::pair<std::string_view, std::string_view> explain_wait(const RaftGroupOptions& options,
+                                                           bool bootstrapped) {
+  if (bootstrapped) {
+    return {
+        "this node has a new data directory and waits for the existing cluster to add it as a learner",
+        "check with esctl cluster status that a leader and a majority of the existing members are up; look "
+        "for member_* messages in the leader's server log"};
+  }
+  if (!options.members.voters.empty()) {
+    return {"a new cluster bootstraps when all voters in cluster.nodes are connected",
+            "start the missing nodes; look for peer_* messages in their server logs"};
+  }
+  if (options.peers.size() >= raft::kVotersMax) {
+    return {"there are more than seven nodes, so this node can only join an existing cluster",
+            "start the cluster's nodes and run esctl node add; for a new cluster, first list at most seven "
+            "nodes in cluster.nodes"};
+  }
+  return {"cluster.join is set, so this node waits until it is added to the cluster",
+          "start the cluster's nodes and run esctl node add; look for peer_* messages in the server log"};
 }
 
 }  // namespace
@@ -284,8 +307,11 @@ void Membership::compare_starts(const Peer& peer) {
 void Membership::report_missing_data(const Peer& peer) {
   const RaftGroupOptions& options = group_.context.options;
   const raft::Incarnation known = peer.status.members.incarnation_of(options.node);
-  if (missing_reported_ || options.id != RaftGroupId(0) || state() != State::blank ||
-      peer.status.state != State::member || known == raft::Incarnation(0) || known == file_.incarnation)
+  // One warning per node is enough. If a Raft group is not on all nodes, this node may lack Raft group 0.
+  const bool warns =
+      options.id == RaftGroupId(0) || peer.status.members.incarnations.size() <= options.peers.size();
+  if (missing_reported_ || !warns || state() != State::blank || peer.status.state != State::member ||
+      known == raft::Incarnation(0) || known == file_.incarnation)
     return;
   missing_reported_ = true;
   group_.context.logger.warn("node_data_missing",
@@ -480,7 +506,8 @@ std::uint32_t Membership::do_work(Nanos now) {
   if (group_.context.failed) return work;
   const bool waits = state() != State::member || group_.log.core().configuration().voters.empty() ||
                      (group_.log.core().leader() == NodeId(0) && (majority_lost() || majority_foreign()));
-  if (!waits) {
+  // A new node deletes the replicas that are not placed on it.
+  if (!waits || !links_->placement().includes(group_.context.options.node)) {
     waiting_since_ = 0;
   } else if (waiting_since_ == 0) {
     waiting_since_ = now;
@@ -563,24 +590,12 @@ void Membership::log_waiting(Nanos now) {
                         {"cause", "an added Raft group starts when every node has opened it"},
                         {"fix", "run esctl cluster raft-groups to see which nodes have not opened it"}});
   }
-  group_.context.logger.warn(
-      "group_waits",
-      {{"group", group_.context.options.id},
-       {"seconds", (now - waiting_since_) / kSecond},
-       {"what", std::string_view(what)},
-       {"cause",
-        bootstrapped
-            ? "this node has a new data directory and waits for the existing cluster to add it as a learner"
-        : group_.context.options.members.voters.empty()
-            ? "cluster.join is set, so this node waits until it is added to the cluster"
-            : "a new cluster bootstraps when all voters in cluster.nodes are connected"},
-       {"fix",
-        bootstrapped
-            ? "check with esctl cluster status that a leader and a majority of the existing members are "
-              "up; look for member_* messages in the leader's server log"
-        : group_.context.options.members.voters.empty()
-            ? "start the cluster's nodes and run esctl node add; look for peer_* messages in the server log"
-            : "start the missing nodes; look for peer_* messages in their server logs"}});
+  const auto [cause, fix] = explain_wait(options, bootstrapped);
+  group_.context.logger.warn("group_waits", {{"group", options.id},
+                                             {"seconds", (now - waiting_since_) / kSecond},
+                                             {"what", std::string_view(what)},
+                                             {"cause", cause},
+                                             {"fix", fix}});
 }
 
 std::string Membership::waits_for(const Peer& peer) const {

@@ -81,7 +81,7 @@ Peers::Peers(RaftGroupParts& parts)
   options.datagram_path = context.options.datagram_path;
   links_ = std::make_unique<peer::Links>(context.env, context.logger, options,
                                          static_cast<peer::LinkHandler&>(*this));
-  connect(configured_);
+  links_->set_peers(configured_, {});
 }
 
 // --- receiving ---
@@ -177,8 +177,11 @@ void Peers::on_service(NodeId from, peer::Service service, ByteView payload) {
     parts_.context.listener.on_service(parts_.context.options.id, from, service, payload);
 }
 
+// A sender is never destroyed, because the kernel may still read its buffers.
 void Peers::on_link_up(NodeId peer) {
-  if (PeerSender* to = sender(peer)) to->link_up(links_->payload_bytes_max(peer));
+  if (sender(peer) == nullptr)
+    senders_.push_back(std::make_unique<PeerSender>(peer, own_message_bytes_max()));
+  sender(peer)->link_up(links_->payload_bytes_max(peer));
   if (ending()) return;
   parts_.membership->on_link_up(peer);
   parts_.timekeeper.on_link_up(peer);
@@ -319,21 +322,12 @@ void Peers::drop_slow_link(Nanos now) {
 
 // --- node list ---
 
-// A sender is never destroyed, because the kernel may still read its buffers and there are few node ids.
-void Peers::connect(const std::vector<peer::PeerAddress>& peers) {
-  for (const peer::PeerAddress& peer : peers) {
-    if (sender(peer.node) == nullptr)
-      senders_.push_back(std::make_unique<PeerSender>(peer.node, own_message_bytes_max()));
-  }
-  links_->set_peers(peers, configured_);
-}
-
 void Peers::set_nodes(const NodeList& nodes) {
   if (nodes.nodes.empty()) return;
   nodes_ = nodes;
   RaftGroupOptions& options = parts_.context.options;
   options.peers = peer::peers_of(nodes, options.node);
-  connect(options.peers);
+  links_->set_peers(options.peers, configured_);
   links_->set_removed(nodes.removed);
   parts_.membership->set_peers();
   widened_ = false;
@@ -377,7 +371,7 @@ void Peers::connect_to_all_configured() {
   for (const peer::PeerAddress& peer : configured_) {
     if (std::ranges::find(known, peer.node, &peer::PeerAddress::node) == known.end()) known.push_back(peer);
   }
-  connect(known);
+  links_->set_peers(known, configured_);
   links_->set_removed({});
   parts_.membership->set_peers();
 }

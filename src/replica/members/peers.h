@@ -95,7 +95,6 @@ class Peers final : private peer::LinkHandler {
   // Returns the maximum payload size that this node accepts. The limit is large enough for the largest WAL
   // frame, and small enough that a payload fits even in a small FrameRing.
   [[nodiscard]] std::uint32_t own_message_bytes_max() const;
-  void connect(const std::vector<peer::PeerAddress>& peers);
   [[nodiscard]] PeerSender* sender(NodeId peer);
   void take(const raft::Message& message, ByteView payload);
   void take_head(const raft::Message& message);

@@ -2,17 +2,9 @@
 
 #include <algorithm>
 
-#include "incarnation_file.h"
+#include "esc/replica/forced_reconfiguration.h"
 
 namespace esc::replica {
-namespace {
-
-// Elections alone never advance the term this far.
-bool was_forced_between(Term earlier, Term later) {
-  return later.value() > earlier.value() + ForcedReconfiguration::kTermsSkipped / 2;
-}
-
-}  // namespace
 
 // The index alone is not enough, because the leader may have reported that of its snapshot.
 bool predates(const raft::Core& core, const SettledMembers& settled) {
