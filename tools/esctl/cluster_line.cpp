@@ -108,7 +108,7 @@ void add_cluster_move(CLI::App& parent, const Options& options, Command& chosen)
   app->footer(
       "\n"
       "The new nodes copy the data and become voters. The former nodes then leave and delete their\n"
-      "replicas. Clients keep working. Raft group 0 stays on every node.\n"
+      "replicas. Clients keep working.\n"
       "The exit code is 5 if the move does not advance within --timeout. The move then continues.\n\n"
       "EXAMPLES\n"
       "  esctl cluster move 2 3,4,5\n"

@@ -109,13 +109,13 @@ Result<GroupPlacement> look_up_placement(const Options& options, std::int32_t gr
 }
 
 // Returns the nodes for the request, in which an empty list selects all.
-Result<NodeIds> move_target(const Options& options, const MoveOptions& move, const GroupPlacement& now) {
+Result<NodeIds> move_target(const MoveOptions& move, const GroupPlacement& now) {
   if (move.cancels) {
     if (now.former.empty())
       return fail(Errc::invalid_argument, fmt::format("Raft group {} is not moving", move.group));
     return now.former.size() == now.cluster_nodes ? NodeIds() : now.former;
   }
-  const bool shrinks = move.group > 0 && move.nodes.size() >= 3 && move.nodes.size() < now.nodes.size();
+  const bool shrinks = move.nodes.size() >= 3 && move.nodes.size() < now.nodes.size();
   if (shrinks && !move.confirmed &&
       !confirm_at_terminal(fmt::format("Reduce the replicas of Raft group {} from {} to {}?", move.group,
                                        now.nodes.size(), move.nodes.size())))
@@ -189,7 +189,7 @@ Status cluster_placement(const Options& options) {
 Status cluster_move(const Options& options, const MoveOptions& move) {
   const auto before = look_up_placement(options, move.group);
   if (!before) return std::unexpected(before.error());
-  const auto target = move_target(options, move, *before);
+  const auto target = move_target(move, *before);
   if (!target) return std::unexpected(target.error());
   if (Status status = request_move(options, move.group, *target); !status) return status;
   const auto after =

@@ -68,8 +68,9 @@ struct Listed {
   std::size_t votes = 0;
   std::size_t learns = 0;
   std::size_t leads = 0;
+  bool has_catalog = false;
 
-  [[nodiscard]] bool has_joined() const { return votes == placed; }
+  [[nodiscard]] bool has_joined() const { return votes == placed && (placed > 0 || has_catalog); }
 };
 
 bool names(const std::vector<std::int32_t>& members, std::int32_t node) {
@@ -125,6 +126,8 @@ Result<Listing> list_nodes(const Options& options) {
   for (const auto& node : listing.reply.message.nodes) {
     Listed& listed = listing.nodes.emplace_back(Listed{.node = node, .state = {}});
     count_groups(*report, listed);
+    const auto own = std::ranges::find(report->nodes, node.node_id, &NodeReport::id);
+    listed.has_catalog = own != report->nodes.end() && own->answered() && own->told->message.topics >= 0;
     listed.state = state_of(*report, listed);
   }
   return listing;
@@ -204,14 +207,17 @@ Status node_add(const Options& options, const NodeAddOptions& node) {
     return status;
   const Deadline deadline = options.deadline();
   Progress progress;
-  const char* groups = "all Raft groups";
+  const char* role = "It is a voter in all Raft groups.";
   while (!node.no_wait) {
     const auto listing = list_nodes(options);
     const Listed* listed = listing ? find(*listing, node.id) : nullptr;
     progress.say(fmt::format("Node {} is joining: voter in {} of {} Raft groups", node.id,
                              listed == nullptr ? 0 : listed->votes, listed == nullptr ? 0 : listed->placed));
-    if (listed != nullptr && listed->placed > 0 && listed->has_joined()) {
-      if (listed->placed < listing->groups) groups = "the Raft groups that are placed on all nodes";
+    if (listed != nullptr && listing->groups > 0 && listed->has_joined()) {
+      if (listed->placed == 0)
+        role = "It has no replica yet. To give it one, run esctl cluster move.";
+      else if (listed->placed < listing->groups)
+        role = "It is a voter in the Raft groups that are placed on all nodes.";
       break;
     }
     if (Clock::now() >= deadline) {
@@ -230,7 +236,7 @@ Status node_add(const Options& options, const NodeAddOptions& node) {
   print_outcome(options, node.id, "added",
                 node.no_wait
                     ? fmt::format("Node {} added. It joins the Raft groups once it is running.", node.id)
-                    : fmt::format("Node {} added. It is a voter in {}.", node.id, groups));
+                    : fmt::format("Node {} added. {}", node.id, role));
   return {};
 }
 

@@ -53,9 +53,12 @@ void add_node(CLI::App& root, const Options& options, Command& chosen) {
   remove->add_flag("--no-wait", *no_wait, "Return as soon as the removal has started");
   remove->footer(
       "\n"
-      "The node may be up or down, but a majority of the remaining nodes must be up. A leader transfers its\n"
-      "leadership first. Stop the node's process afterward. The exit code is 3 if the node does not exist,\n"
-      "and 5 if --timeout expires first. The removal then continues in the background.\n\n"
+      "The node may be up or down. If any Raft group is on all nodes, a majority of the remaining nodes "
+      "must\n"
+      "be up. A leader transfers its leadership first. Stop the node's process afterward. The exit code is "
+      "3\n"
+      "if the node does not exist, and 5 if --timeout expires first. The removal then continues in the\n"
+      "background.\n\n"
       "EXAMPLES\n"
       "  esctl node remove --id 3");
   remove->callback([&options, &chosen, id, no_wait] {

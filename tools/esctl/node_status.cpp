@@ -142,8 +142,12 @@ Result<Reported> ask_for_report(Client& client, Deadline deadline) {
   if (nodes->message.error_code != wire::ErrorCode::none)
     return std::unexpected(server_error("cannot list the nodes", nodes->message.error_code, ""));
   told.by = nodes->message.node_id;
-  for (const auto& node : nodes->message.nodes)
-    report.nodes.push_back(report_node(node.node_id, client::address_text(node.host, node.port), deadline));
+  std::vector<std::future<NodeReport>> running;
+  for (const auto& node : nodes->message.nodes) {
+    running.push_back(std::async(std::launch::async, &report_node, node.node_id,
+                                 client::address_text(node.host, node.port), deadline));
+  }
+  for (auto& each : running) report.nodes.push_back(each.get());
   std::ranges::sort(report.nodes, {}, &NodeReport::id);
   if (report.topics >= 0) report.without_leader = count_without_leader(metadata->message, report, deadline);
   count_hidden_topics(report, told.by);
@@ -153,6 +157,12 @@ Result<Reported> ask_for_report(Client& client, Deadline deadline) {
 // A single node is a member without saying so.
 bool counts(const GroupReport& group, std::int32_t node) {
   return group.voters.empty() || std::ranges::find(group.voters, node) != group.voters.end();
+}
+
+bool lists_node(Client& client, std::int32_t node) {
+  const auto reply = client.call<wire::DescribeNodesResponse>(wire::DescribeNodesRequest{});
+  return reply &&
+         std::ranges::count(reply->message.nodes, node, &wire::DescribeNodesResponse::Node::node_id) > 0;
 }
 
 NodeReport query_node(std::int32_t id, const std::string& address, const wire::NodeStatusRequest& request,
@@ -271,6 +281,9 @@ Result<ClusterReport> report_cluster(const Bootstrap& bootstrap, Deadline deadli
   if (evaluate == nullptr || evaluate->id == told->by || counts(evaluate->groups[0], told->by))
     return std::move(told->report);
   auto leader = connect_to(evaluate->address, deadline);
+  // A moved Raft group 0 also omits nodes that are still in the cluster.
+  if (leader && !evaluate->groups[0].placed_nodes.empty() && lists_node(*leader, told->by))
+    return std::move(told->report);
   auto better = leader ? ask_for_report(*leader, deadline) : std::unexpected(leader.error());
   if (!better) return std::move(told->report);
   if (std::ranges::find(better->report.nodes, told->by, &NodeReport::id) == better->report.nodes.end())
