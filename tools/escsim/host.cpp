@@ -45,6 +45,8 @@ void size_buffers(const Scenario& s, broker::BrokerOptions& broker) {
   broker.request_bytes_max = 256 * 1024;
   broker.connection_bytes_max = 256 * 1024;
   broker.receive_buffers = s.loop.receive_buffers;
+  // Some nodes send the catalog in many parts, and soon forget its commands.
+  if (broker.node.value() % 2 == 0) broker.catalog_transfer = {.response_bytes = 256, .retained_bytes = 512};
 }
 
 void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
@@ -115,7 +117,8 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   options.listen_host = sim::address_of(number_);
   options.listen_port = kKafkaPort;
   const bool lists_others = s.nodes > 1 && booted_as_ != Role::alone;
-  for (std::uint32_t other = 1; lists_others && other <= s.nodes; ++other) {
+  const std::uint32_t listed = listed_ == 0 ? s.nodes : listed_;
+  for (std::uint32_t other = 1; lists_others && other <= listed; ++other) {
     if (other == number_) continue;
     options.peers.push_back({NodeId(other), sim::address_of(other), kPeerPort});
   }
@@ -129,7 +132,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   replica::RaftGroupOptions& group = options.group;
   group.node = node();
   group.level_max = ran_;
-  for (std::uint32_t member = 1; lists_others && booted_as_ != Role::joining && member <= s.nodes; ++member)
+  for (std::uint32_t member = 1; lists_others && booted_as_ != Role::joining && member <= listed; ++member)
     group.members.voters.push_back(NodeId(member));
   group.began_alone = began_alone_;
   group.cluster_id = kClusterNumber;
@@ -152,7 +155,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker.cluster_id = kClusterId;
   if (s.racks) broker.rack = rack_of(number_);
   broker.copy_bytes_per_second = s.copy_bytes_per_second;
-  for (std::uint32_t member = 1; lists_others && member <= s.nodes; ++member)
+  for (std::uint32_t member = 1; lists_others && member <= listed; ++member)
     broker.nodes.push_back({.node = NodeId(member),
                             .host = sim::address_of(member),
                             .port = kKafkaPort,
@@ -220,6 +223,7 @@ void Host::boot() {
   ESC_ASSERT(!running());
   ++boots_;
   booted_at_ = world_.clock.now();
+  catalog_seen_ = {.newest_at_boot = world_.catalogs.newest()};
   booted_as_ = role_;
   ran_ = installed_;
   if (std::exchange(blank_disk_, false)) began_alone_ = role_ == Role::alone;
@@ -261,6 +265,7 @@ void Host::after_step(std::uint32_t core) {
   // Also of a node that has just failed: what it acknowledged before is on its way.
   for (const auto& group : shards()[core]->groups()) observe_group(*group);
   observe_closed_replicas();
+  if (core == 0) observe_catalog();
   // Raft would get over it.
   if (shards()[core]->datagram_metrics().broken.value() > 0)
     world_.model.fail(fmt::format("{} received invalid data on a link with a datagram path", name_));
@@ -279,7 +284,8 @@ void Host::after_step(std::uint32_t core) {
 
 void Host::exit_process(const std::string& why) {
   static_cast<void>(control_->prepare_restart());  // after a failure, the next boot requests it again
-  if (control_->restarts.load() && !why.ends_with("to open all of them") && !rotten() && excused_.empty())
+  const bool follows_cluster = why.ends_with("to open all of them") || why.ends_with("its cluster metadata");
+  if (control_->restarts.load() && !follows_cluster && !rotten() && excused_.empty())
     world_.model.fail(fmt::format("{} reports damage, but none was injected: {}", name_, why));
   if (why.find("start the newer release") != std::string::npos)
     world_.model.fail(fmt::format("{} found data that its release cannot read: {}", name_, why));

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "catalog_checks.h"
 #include "esc/base/prng.h"
 #include "esc/obs/log.h"
 #include "esc/obs/metrics.h"
@@ -63,6 +64,7 @@ struct World {
   std::function<void(Host&, Moment)> moment{};
   // Changes the options of a core at each boot, as a configuration file does. May be empty.
   std::function<void(const Host&, shard::ShardOptions&)> configure{};
+  CatalogHistory catalogs{};
 };
 
 class Host {
@@ -78,7 +80,11 @@ class Host {
 
   // --- life ---
   // From the next boot on.
-  void configure(Role role) { role_ = role; }
+  // A `listed` other than 0 limits cluster.nodes to the first nodes.
+  void configure(Role role, std::uint32_t listed = 0) {
+    role_ = role;
+    listed_ = listed;
+  }
   // Likewise: a release that can do this level.
   void install(FeatureLevel level_max) { installed_ = level_max; }
   // That of the last boot; 0: there was none.
@@ -206,6 +212,7 @@ class Host {
   struct Seen;
   void observe_members(const replica::RaftGroup& group, Seen& seen);
   void observe_closed_replicas();
+  void observe_catalog();
   void compare_with_promise(const replica::RaftGroup& group);
   void check_repair(const replica::RaftGroup& group);
   [[nodiscard]] bool flip_in_log(const std::string& directory);
@@ -229,6 +236,7 @@ class Host {
   sim::FileSystem files_;
 
   Role role_ = Role::member;
+  std::uint32_t listed_ = 0;
   Role booted_as_ = Role::member;
   Nanos stalled_until_ = 0;
   FeatureLevel installed_ = kFeatureLevelMax;
@@ -266,6 +274,12 @@ class Host {
     std::map<PartitionId, Offset> offsets;
   };
   std::map<RaftGroupId, Seen> seen_;
+  struct SeenCatalog {
+    Index newest_at_boot{};  // on any node
+    Index index{};
+    bool was_current = false;
+  };
+  SeenCatalog catalog_seen_;
   // What the node has called durable, by acting on it: every later incarnation must have it.
   struct Promise {
     raft::HardState hard_state;

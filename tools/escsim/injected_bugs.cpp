@@ -221,7 +221,7 @@ void move_with_outdated_catalogs(Scenario& s) {
   s.down_max = 2;
 }
 
-template <replica::InjectedBug kInjectedBug>
+template <auto kInjectedBug>
 constexpr InjectedBug of_moves(std::string_view name, std::string_view what, std::uint32_t seeds,
                                std::string_view sign, void (*surround)(Scenario&) = nullptr) {
   return {.name = name,
@@ -701,6 +701,12 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
     of_moves<replica::InjectedBug::new_leader_does_not_ask>(
         "new_leader_does_not_ask", "a new leader changes the members without checking its placement", 200,
         "by an outdated placement", move_with_outdated_catalogs),
+    of_moves<broker::InjectedBug::catalog_unconfirmed>(
+        "catalog_unconfirmed", "a node serves clients before the controller has confirmed its catalog", 40,
+        "a catalog from before its start", move_with_outdated_catalogs),
+    of_moves<broker::InjectedBug::catalog_command_skipped>(
+        "catalog_command_skipped", "a node omits a command when it sends its catalog", 60,
+        "a different catalog", move_with_outdated_catalogs),
 });
 
 }  // namespace

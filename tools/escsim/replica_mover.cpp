@@ -25,7 +25,7 @@ Nanos ReplicaMover::work(Nanos now) {
   if (now < next_) return next_;
   asking_ = true;
   const std::vector<std::int32_t> nodes = draw_nodes();
-  const auto group = static_cast<std::int32_t>(prng_.between(1, world_.scenario.groups - 1));
+  const auto group = static_cast<std::int32_t>(prng_.below(world_.scenario.groups));
   const std::string what = fmt::format("moves Raft group {} to [{}]", group, fmt::join(nodes, ","));
   const wire::MoveReplicasRequest request{.raft_group = group, .nodes = nodes};
   any_link()->call(request, 0, kCallTimeout, [this, what](const ByteView* body) {

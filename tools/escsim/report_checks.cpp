@@ -51,7 +51,7 @@ bool has_published(const Host& host, NodeId sender, const catalog::LedGroup& led
 }  // namespace
 
 std::string wrong_reported_leader(const Host& host, const World& world) {
-  if (host.group(catalog::kCatalogGroup) == nullptr) return {};
+  if (!host.running()) return {};
   const broker::Broker& broker = host.shards().front()->broker();
   const broker::RaftGroupTable& table = broker.context().router().group_table();
   for (NodeId sender(1); sender.value() <= world.scenario.nodes; ++sender) {
