@@ -432,9 +432,10 @@ TEST(ConfigCluster, ids_and_addresses_are_unique_and_usable) {
   EXPECT_TRUE(contains(rejection("-1=a:1/a:2"), "id = -1 is not a valid node id"));
   EXPECT_TRUE(contains(rejection("1=a:1"), "is not ID=PEER/KAFKA; accepted: tables such as"));
   EXPECT_TRUE(contains(rejection("1=a/b:2"), "node 1: peer = \"a\""));
-  EXPECT_TRUE(
-      contains(rejection("1=a:1/a:2,2=b:1/b:2,3=c:1/c:2,4=d:1/d:2,5=e:1/e:2,6=f:1/f:2,7=g:1/g:2,8=h:1/h:2"),
-               "lists 8 nodes: at most 7"));
+  std::string many = "1=a:1/a:2";
+  for (int node = 2; node <= 65; ++node)
+    many += "," + std::to_string(node) + "=b:" + std::to_string(node) + "/c:" + std::to_string(node);
+  EXPECT_TRUE(contains(rejection(many), "lists 65 nodes: at most 64"));
 }
 
 TEST(ConfigCluster, broken_tables_name_line_and_entry) {

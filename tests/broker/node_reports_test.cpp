@@ -87,6 +87,17 @@ TEST(RaftGroupTable, a_report_counts_only_if_the_replica_knows_no_leader_and_has
   }
 }
 
+TEST(RaftGroupTable, the_term_of_a_closed_replica_does_not_hide_the_reported_leader) {
+  RaftGroupTable table;
+  table.resize(2);
+  table.set_reported(kReported, known_leader(2, 5), 1);
+  table.set_leader(kReported, NodeId(0), Term(6), 1);
+  table.close_replica(kReported, 2);
+  EXPECT_EQ(table[kReported].leader, NodeId(2));
+  table.set_leader(kReported, NodeId(0), Term(6), 3);
+  EXPECT_EQ(table[kReported].leader, NodeId(0)) << "a new replica is in an election";
+}
+
 TEST(RaftGroupTable, only_the_current_leader_defines_the_in_sync_replicas) {
   RaftGroupTable table;
   table.resize(2);
@@ -97,6 +108,16 @@ TEST(RaftGroupTable, only_the_current_leader_defines_the_in_sync_replicas) {
   EXPECT_EQ(table[kReported].elected_at, 1) << "the second source is no new election";
   table.set_leader(kReported, NodeId(2), Term(6), 3);
   EXPECT_TRUE(table[kReported].in_sync.empty());
+}
+
+TEST(NodeReports, the_median_clock_needs_a_majority_and_prefers_the_own_clock) {
+  constexpr WallMs kHour = 3'600'000;
+  NodeReports reports;
+  reports.take(NodeId(2), {.wall_ms = kHour + 1000}, kSecond);
+  EXPECT_EQ(reports.median_clock(0, 5), std::nullopt);
+  reports.take(NodeId(3), {.wall_ms = kHour + 2000}, 2 * kSecond);
+  EXPECT_EQ(reports.median_clock(0, 5), kHour);
+  EXPECT_EQ(reports.median_clock(kHour + 500, 5), kHour + 500);
 }
 
 TEST(ReportExchange, metadata_names_the_reported_leader_of_a_raft_group_without_a_replica) {

@@ -62,7 +62,6 @@ class Moves : public testing::Test {
 TEST_F(Moves, invalid_requests_change_nothing) {
   for (const Ids nodes : {Ids{1, 2}, Ids{1, 2, 9}, Ids{1, 2, 2}})
     EXPECT_EQ(move(nodes), ErrorCode::invalid_replica_assignment);
-  EXPECT_EQ(submit(MoveReplicas{kCatalogGroup, ids({1, 2, 3})}), ErrorCode::invalid_replica_assignment);
   EXPECT_EQ(submit(MoveReplicas{RaftGroupId(2), ids({1, 2, 3})}), ErrorCode::resource_not_found);
   EXPECT_EQ(submit(MoveReplicas{kMoved, ids({1, 2, 3})}, FeatureLevel(3)), ErrorCode::policy_violation);
   EXPECT_EQ(move({}), ErrorCode::none) << "the Raft group is on all nodes already";
@@ -90,6 +89,34 @@ TEST_F(Moves, only_a_current_report_of_exactly_the_placed_voters_ends_a_move) {
   ClusterReports with_deposed = led_by({3, 4, 5});
   with_deposed.merge(led_by({1, 2, 3}, 4));
   EXPECT_FALSE(ends(with_deposed));
+}
+
+TEST_F(Moves, an_eighth_node_needs_a_placement_for_every_raft_group) {
+  for (const NodeId node : ids({6, 7})) options_.nodes.push_back({.node = node});
+  EXPECT_TRUE(addition_problem(catalog_, options_).contains("Raft group 0 is on all nodes"));
+  ASSERT_EQ(submit(MoveReplicas{kCatalogGroup, ids({1, 2, 3})}), ErrorCode::none);
+  EXPECT_TRUE(addition_problem(catalog_, options_).contains("Raft group 1 is on all nodes"));
+  ASSERT_EQ(move({4, 5, 6}), ErrorCode::none);
+  for (NodeId node(8); node <= NodeId(64); ++node) {
+    ASSERT_EQ(addition_problem(catalog_, options_), "");
+    options_.nodes.push_back({.node = node});
+  }
+  EXPECT_EQ(addition_problem(catalog_, options_), "the cluster already has 64 nodes, which is the maximum");
+  EXPECT_EQ(move({}), ErrorCode::invalid_replica_assignment);
+  EXPECT_EQ(move({1, 2, 3, 4, 5, 6, 7, 8}), ErrorCode::invalid_replica_assignment);
+  EXPECT_EQ(submit(RaiseRaftGroupCount{.groups = 3}), ErrorCode::invalid_request);
+}
+
+TEST_F(Moves, a_new_topic_uses_the_largest_raft_groups_if_none_has_enough_replicas) {
+  ASSERT_EQ(submit(MoveReplicas{kCatalogGroup, ids({1, 2, 3})}), ErrorCode::none);
+  ASSERT_EQ(move({2, 3, 4, 5}), ErrorCode::none);
+  EXPECT_EQ(submit(CreateTopic{.topic = "five", .partitions = 1, .replication_factor = 5}),
+            ErrorCode::invalid_replication_factor);
+  options_.topic_defaults.min_insync_replicas = 5;
+  ASSERT_EQ(submit(CreateTopic{.topic = "strict", .partitions = 2, .replication_factor = -1}),
+            ErrorCode::none);
+  for (const PartitionAssignment& partition : catalog_.find(std::string_view("strict"))->partitions)
+    EXPECT_EQ(partition.group, kMoved);
 }
 
 TEST_F(Moves, the_end_of_a_redirected_move_is_ignored) {

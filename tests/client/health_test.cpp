@@ -334,6 +334,14 @@ TEST(Health, notes_a_configured_lane_that_is_not_in_use) {
                   .starts_with("node 1: tuning.net.datagram_path is udp, but 4 of 6 links"));
 }
 
+TEST(Health, a_node_without_a_catalog_degrades_a_cluster_with_moved_raft_groups) {
+  Cluster cluster;
+  const Numbers placed{1, 2, 3};
+  for (const std::int32_t node : placed) cluster.group(node, 0).placed_nodes = placed;
+  cluster.status(1).topics = cluster.status(3).topics = 0;
+  EXPECT_TRUE(text_of(cluster.evaluate().degraded).starts_with("node 2 has no current cluster metadata"));
+}
+
 TEST(Health, names_the_largest_user_of_a_limit) {
   Cluster cluster;
   const std::vector<Status::Limit> limits{

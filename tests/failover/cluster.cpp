@@ -34,6 +34,7 @@ escsim::Scenario scenario_for(const ClusterOptions& options) {
   scenario.network.retransmit_max = 10 * kMillisecond;
   scenario.loop.disk = {kWrite, kWrite};
   scenario.loop.iteration_max = 2 * kMicrosecond;
+  scenario.loop.connections_max = std::max(scenario.loop.connections_max, 8 * options.nodes);
   return scenario;
 }
 

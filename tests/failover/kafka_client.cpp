@@ -157,6 +157,18 @@ Request KafkaClient::remove_node(const Host& controller, const Host& removed) {
                                         [](const auto& reply, Response&) { return reply.error_code; });
 }
 
+Request KafkaClient::add_node(const Host& controller, const Host& added) {
+  const std::string address = sim::address_of(added.number());
+  const wire::AlterNodesRequest message{.action = wire::AlterNodesRequest::kAdd,
+                                        .node_id = static_cast<std::int32_t>(added.number()),
+                                        .host = address,
+                                        .port = escsim::kKafkaPort,
+                                        .peer_host = address,
+                                        .peer_port = escsim::kPeerPort};
+  return send<wire::AlterNodesResponse>(controller, message, 0,
+                                        [](const auto& reply, Response&) { return reply.error_code; });
+}
+
 Request KafkaClient::move(const Host& node, RaftGroupId group, const std::vector<std::int32_t>& nodes) {
   const wire::MoveReplicasRequest message{.raft_group = static_cast<std::int32_t>(group.value()),
                                           .nodes = nodes};

@@ -75,6 +75,7 @@ class KafkaClient {
                        std::span<const wire::CreateTopicsRequest::Config> configs = {});
   Request delete_records(const Host& node, TopicPartition partition, std::int64_t before);
   Request remove_node(const Host& controller, const Host& removed);
+  Request add_node(const Host& controller, const Host& added);
   Request move(const Host& node, RaftGroupId group, const std::vector<std::int32_t>& nodes);
   // Runs the cluster until the request has its outcome.
   Response await(const Request& request);

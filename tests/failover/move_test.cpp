@@ -2,54 +2,10 @@
 // end.
 #include <cerrno>
 
-#include "fixture.h"
+#include "move_fixture.h"
 
 namespace esc::failover {
 namespace {
-
-class ReplicaMove : public ClusterTest {
- protected:
-  using Nodes = std::vector<std::int32_t>;
-
-  // Leaves Raft group 1 on nodes 2, 1 and 3.
-  void start(const Configure& configure = {}) {
-    ClusterTest::start({.nodes = 5, .cores = 2, .groups = 2}, configure);
-    move({2, 1, 3});
-  }
-  void start_with_slow_copies() {
-    start([](const Host&, shard::ShardOptions& options) {
-      options.group.retain_bytes = 16 * kKiB;
-      options.broker.copy_bytes_per_second = 64 * kKiB;
-    });
-    produce_bytes(256 * kKiB, partition());
-    cluster().run_for(3100 * kMillisecond);
-  }
-  void begin_move(const Nodes& nodes) {
-    ASSERT_EQ(client().await(client().move(*cluster().leader(RaftGroupId(0)), group(), nodes)).outcome,
-              kSuccess);
-  }
-  void await_move() {
-    cluster().run_until("the move is complete", [this] { return cluster().healthy(); }, 30 * kSecond);
-  }
-  void move(const Nodes& nodes) {
-    begin_move(nodes);
-    await_move();
-  }
-  void await_placement() {
-    cluster().run_until("the catalog has ended the move",
-                        [this] { return !cluster().leader(RaftGroupId(0))->placement(group()).moving(); });
-  }
-  Nodes voters() {
-    Nodes nodes;
-    for (const NodeId voter : leader().group(group())->core().configuration().voters)
-      nodes.push_back(static_cast<std::int32_t>(voter.value()));
-    return nodes;
-  }
-  static bool exists(Host& host, const std::string& path) {
-    return sim::SimFiles(host.files()).exists(path).value();
-  }
-  Host& node(std::uint32_t number) { return cluster().node(number); }
-};
 
 TEST_F(ReplicaMove, a_move_that_keeps_the_leader_does_not_disturb_clients) {
   start();

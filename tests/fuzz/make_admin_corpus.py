@@ -57,13 +57,21 @@ def in_sync(*nodes):
 IN_SYNC = {"one": in_sync(2), "three": in_sync(1, 2, 3), "descending": in_sync(2, 1), "cut": in_sync(1, 2)[:-1], "nobody": in_sync()}
 
 NODE_REPORTS = {
-    "empty": bytes(52),
+    "empty": bytes(68),
     "leader": struct.pack("<q4QIB", 1, 100, 50, 0, 0, 1, 7) + struct.pack("<IIIQQ", 1, 2, 0, 9, 4096)
-    + struct.pack("<IIQQ", 1, 2, 5, 17) + struct.pack("<IIQB", 1, 3, 9, 1) + in_sync(3) + struct.pack("<Q", 12),
+    + struct.pack("<IIQQ", 1, 2, 5, 17) + struct.pack("<IIQB", 1, 3, 9, 1) + in_sync(3) + struct.pack("<QIQQ", 12, 8, 13, 6),
+}
+
+EMPTY_CATALOG = struct.pack("<IQII", 1, 2, 1, 0)
+CATALOG_TRANSFERS = {
+    "layout": struct.pack("<IQHIII", 1, 9, 4, 0, 0, 0),
+    "snapshot_and_command": struct.pack("<QHQI3QI", 1, 4, 0, 0, 2, len(EMPTY_CATALOG), 0, len(EMPTY_CATALOG)) + EMPTY_CATALOG + bytes(26)
+    + struct.pack("<QHQIQI", 1, 4, 2, 1, 3, 17) + bytes([2]) + bytes(16) + bytes(28) + struct.pack("<QH2Q", 2, 4, 0, 0),
 }
 
 if __name__ == "__main__":
-    for target, cases in (("admin_relay_fuzz", CASES), ("in_sync_fuzz", IN_SYNC), ("node_report_fuzz", NODE_REPORTS)):
+    for target, cases in (("admin_relay_fuzz", CASES), ("in_sync_fuzz", IN_SYNC), ("node_report_fuzz", NODE_REPORTS),
+                          ("catalog_transfer_fuzz", CATALOG_TRANSFERS)):
         directory = pathlib.Path(__file__).parent / "corpus" / target
         directory.mkdir(parents=True, exist_ok=True)
         for name, data in cases.items():

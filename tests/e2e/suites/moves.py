@@ -130,7 +130,7 @@ def a_move_to_a_stopped_node_is_shown_and_can_be_cancelled(context: Context) -> 
     cluster.create_topic("orders", 3)
     esctl.fails(USAGE, "specify the new nodes", "cluster", "move", "1")
     esctl.fails(NOT_FOUND, "there is no Raft group 7", "cluster", "move", "7", "1,2,3")
-    for words, message in ((("0", "1,2,3"), "stays on every node"), (("1", "1,2"), "at least three"), (("1", "1,2,9"), "no node 9"),
+    for words, message in ((("1", "1,2"), "at least three"), (("1", "1,2,9"), "no node 9"),
                            (("1", "1,2,2"), "more than once"), (("1", "--cancel"), "is not moving")):
         esctl.fails(FAILURE, message, "cluster", "move", *words)
     move(cluster, esctl, 1, 1, 2, 3)
@@ -149,7 +149,7 @@ def a_move_to_a_stopped_node_is_shown_and_can_be_cancelled(context: Context) -> 
     eventually(lambda: [(each["adding_replicas"], sorted(each["removing_replicas"])) for each in web.get(reassignments)["data"]]
                == [([4], [3, 5])], what="the redirected reassignment")
     check_equal(esctl("cluster", "move", "1", "--cancel"), "Raft group 1 is on nodes 1,2,3.\n")
-    cluster[4].start()
+    cluster[4].spawn()
     esctl("node", "remove", "--id", "5")
     join(context, cluster)
     nodes = {node["id"]: (node["state"], node["votes_in"]) for node in esctl.json("node", "list")["nodes"]}

@@ -85,9 +85,9 @@ def only_a_limit_keeps_from_more_groups(cluster: Cluster) -> bool:
 
 
 def accepts_moves(cluster: Cluster) -> bool:
-    """Only a cluster that can move replicas gives this reason for Raft group 0."""
-    code, _, errors = run_to_end(cluster.context.esctl, "--bootstrap", cluster.bootstrap, "--timeout", "2", "cluster", "move", "0", "--all")
-    return code == FAILED and "stays on every node" in errors
+    """Only a cluster that can move replicas checks the nodes of a move."""
+    code, _, errors = run_to_end(cluster.context.esctl, "--bootstrap", cluster.bootstrap, "--timeout", "2", "cluster", "move", "0", "99")
+    return code == FAILED and "there is no node 99" in errors
 
 
 def is_refused_a_transaction(cluster: Cluster) -> bool:
@@ -605,5 +605,7 @@ def data_of_the_last_release_moves_to_a_new_node(context: Context) -> None:
     upgraded("cluster", "upgrade", "--finalize")
     move(cluster, upgraded, 1, 4, 2, 3)
     move(cluster, upgraded, 1, 1, 4, 2)
+    move(cluster, upgraded, 0, 4, 3, 2)
+    restart(cluster[1])
     for partition in range(3):
         check_equal([record.value for record in cluster.read("orders", partition)], [b"old"] * 50, f"partition {partition}")
