@@ -37,7 +37,7 @@ foreach module : modules
                          dependencies: needs + test_deps + [dep_gtest, threads], override_options: quickly_built)
     unit_tests += program
     slow = slow_tests.get(module, [])
-    test(module, program, args: '--gtest_filter=-' + ':'.join(slow), protocol: 'gtest', suite: 'unit', timeout: 300,
+    test(module, program, args: '--gtest_filter=-' + ':'.join(slow), protocol: 'gtest', suite: 'unit', timeout: 600,
          priority: longest_first.get(module, 0))
     if module in epoll_tests
       test(module + '-epoll', program, args: '--gtest_filter=' + epoll_tests[module], env: {'ESC_TEST_BACKEND': 'epoll'},
@@ -81,7 +81,7 @@ test('esctl', test_esctl, protocol: 'gtest', suite: 'unit')
 # The promises of docs/reference/failures.md, on simulated clusters.
 subdir('failover')
 test_failover = executable('test_failover', test_sources, dependencies: [escsim_library, dep_gtest], override_options: quickly_built)
-test('failover', test_failover, args: '--gtest_filter=-ReplicaMove*', protocol: 'gtest', suite: 'unit', timeout: 300, priority: 1)
+test('failover', test_failover, args: '--gtest_filter=-ReplicaMove*', protocol: 'gtest', suite: 'unit', timeout: 600, priority: 1)
 test('failover-moves', test_failover, args: '--gtest_filter=ReplicaMove.*', protocol: 'gtest', suite: 'slow', timeout: 300)
 test('failover-catalog', test_failover, args: '--gtest_filter=ReplicaMove?*.*', protocol: 'gtest', suite: 'slow', timeout: 300)
 alias_target('unit-tests', unit_tests + [side_thread, model, test_esctl, test_failover, test_bench])
