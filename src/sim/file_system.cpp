@@ -254,10 +254,11 @@ int FileSystem::sync_directory(const std::string& name) {
     }
   }
   name_changes_ = std::move(others);
+  std::erase_if(directory_renames_, [&](const auto& renamed) { return parent_of(renamed.second) == path; });
   return 0;
 }
 
-// Renaming a directory also makes all earlier directory changes stable.
+// Renaming a directory makes all earlier changes of file names stable.
 void FileSystem::rename_directory(const std::string& from, const std::string& to) {
   for (const NameChange& change : name_changes_) apply(stable_names_, change);
   name_changes_.clear();
@@ -278,6 +279,7 @@ int FileSystem::rename(const std::string& from, const std::string& to) {
   if (directories_.contains(from)) {
     if (exists(to)) return ENOTEMPTY;
     rename_directory(from, to);
+    directory_renames_.emplace_back(from, to);
     return 0;
   }
   const auto found = names_.find(from);
@@ -367,12 +369,22 @@ void FileSystem::cut_names() {
   names_ = stable_names_;
 }
 
+void FileSystem::cut_directory_renames() {
+  const auto renames = std::exchange(directory_renames_, {});
+  const std::size_t kept = renames.empty() ? 0 : prng_.below(renames.size() + 1);
+  for (std::size_t i = renames.size(); i > kept; --i) {
+    const auto& [from, to] = renames[i - 1];
+    if (exists(to) && !exists(from) && exists(parent_of(from))) rename_directory(to, from);
+  }
+}
+
 void FileSystem::wipe() {
   ESC_ASSERT(handles_.empty());
   late_writes_.clear();
   names_.clear();
   stable_names_.clear();
   name_changes_.clear();
+  directory_renames_.clear();
   directories_ = {""};
   faults_.clear();
   capacity_ = UINT64_MAX;
@@ -400,6 +412,7 @@ void FileSystem::crash(CrashKind kind) {
   for (LateWrite& write : std::exchange(late_writes_, {}))
     write.inode->unstable.push_back({write.offset, std::move(write.bytes), false});
   cut_names();
+  cut_directory_renames();
   for (auto& [path, inode] : names_) cut_power(*inode);
 }
 

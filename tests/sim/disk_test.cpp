@@ -122,6 +122,22 @@ TEST(SimDisk, rename_is_all_or_nothing) {
   }
 }
 
+TEST(SimDisk, a_renamed_directory_is_stable_only_after_a_sync_of_its_parent) {
+  int lost = 0;
+  for (std::uint64_t seed = 1; seed < 50; ++seed) {
+    World w(seed);
+    const bool syncs = seed % 2 == 0;
+    ASSERT_TRUE(w.files.make_directories("/d/old"));
+    ASSERT_TRUE(w.files.rename("/d/old", "/d/new"));
+    ASSERT_TRUE(!syncs || w.files.sync_directory("/d"));
+    w.disk.crash(CrashKind::power);
+    EXPECT_NE(w.fs.exists("/d/old"), w.fs.exists("/d/new"));
+    EXPECT_TRUE(!syncs || w.fs.exists("/d/new"));
+    lost += w.fs.exists("/d/old") ? 1 : 0;
+  }
+  EXPECT_GT(lost, 0);
+}
+
 TEST(SimDisk, atomic_replacement_is_stable_when_it_returns) {
   for (std::uint64_t seed = 1; seed < 50; ++seed) {
     World w(seed);

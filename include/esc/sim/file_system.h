@@ -148,6 +148,8 @@ class FileSystem {
   void land(const LateWrite& write);
   void change_names(NameChange change);
   void rename_directory(const std::string& from, const std::string& to);
+  // Simulates a power failure by undoing a random number of the newest unsynced directory renames.
+  void cut_directory_renames();
   // Applies a random subset of the write's sectors to `image`, some of them only partly.
   void scatter(std::vector<std::byte>& image, const Unstable& write);
   void cut_power(Inode& inode);
@@ -160,6 +162,7 @@ class FileSystem {
   Names stable_names_;
   std::deque<NameChange> name_changes_;
   std::set<std::string> directories_;
+  std::vector<std::pair<std::string, std::string>> directory_renames_;  // unsynced; from and to
   std::map<int, Handle> handles_;
   std::vector<LateWrite> late_writes_;
   int next_fd_ = 1000;
