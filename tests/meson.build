@@ -81,9 +81,10 @@ test('esctl', test_esctl, protocol: 'gtest', suite: 'unit')
 # The promises of docs/reference/failures.md, on simulated clusters.
 subdir('failover')
 test_failover = executable('test_failover', test_sources, dependencies: [escsim_library, dep_gtest], override_options: quickly_built)
-test('failover', test_failover, args: '--gtest_filter=-ReplicaMove*', protocol: 'gtest', suite: 'unit', timeout: 600, priority: 1)
+test('failover', test_failover, args: '--gtest_filter=-ReplicaMove*:RaftGroupSplit.*', protocol: 'gtest', suite: 'unit', timeout: 600, priority: 1)
 test('failover-moves', test_failover, args: '--gtest_filter=ReplicaMove.*', protocol: 'gtest', suite: 'slow', timeout: 300)
 test('failover-catalog', test_failover, args: '--gtest_filter=ReplicaMove?*.*', protocol: 'gtest', suite: 'slow', timeout: 300)
+test('failover-splits', test_failover, args: '--gtest_filter=RaftGroupSplit.*', protocol: 'gtest', suite: 'slow', timeout: 300)
 alias_target('unit-tests', unit_tests + [side_thread, model, test_esctl, test_failover, test_bench])
 # The console's pages: src/console/test.
 test('console', find_program('python3'), args: [files('console/run.py'), meson.project_build_root() / 'src/http/console'],

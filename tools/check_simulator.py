@@ -16,6 +16,7 @@ SEEDS_UPGRADED = 300        # and again, with nodes that are upgraded and downgr
 SEEDS_LANES = 100           # and again, each twice, with the datagram path between the nodes
 SEEDS_SECURED = 100         # and again, with users whose permissions are revoked and restored
 SEEDS_MOVES = 150           # and again, with Raft groups that move between five nodes
+SEEDS_SPLITS = 150          # and again, with Raft groups that split
 SEEDS_JUNK = 100            # and again, with junk in new and freed memory, which is five times as slow
 
 
@@ -66,6 +67,7 @@ def run_simulator(runner: Runner) -> Outcome:
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_SECURED), "--once", "--secured"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_LANES), "--lanes"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_MOVES), "--once", "--moves"),
+        lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_SPLITS), "--once", "--splits"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_JUNK), "--once", env={"MALLOC_CONF": "junk:true"}),
         lambda: run_seeds(runner, RELEASE, SEEDS_TWICE),
         lambda: run_seeds(runner, RELEASE, SEEDS_ONCE, "--once"),

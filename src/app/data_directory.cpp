@@ -43,7 +43,8 @@ Result<std::uint32_t> groups_present(io::Files& files, const std::string& direct
   if (!entries) return std::unexpected(entries.error());
   std::uint32_t groups = 0;
   for (const io::DirectoryEntry& entry : *entries) {
-    const bool of_replica = entry.is_directory || entry.name.ends_with(replica::kAbsentSuffix);
+    const bool of_replica = entry.is_directory || entry.name.ends_with(replica::kAbsentSuffix) ||
+                            entry.name.ends_with(replica::kAwaitedSuffix);
     if (!of_replica || !entry.name.starts_with(replica::kGroupDirectoryPrefix)) continue;
     std::uint32_t number = 0;
     const char* const end = entry.name.data() + entry.name.size();

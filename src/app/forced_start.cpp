@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <random>
 #include <vector>
 
 #include "data_directory.h"
@@ -127,6 +128,7 @@ Result<std::vector<replica::ReplicaLocation>> places_of(io::Files& files, const 
     place.came_later = false;  // a Raft group that has been moved never bootstraps
     place.settled_term = moved->second.settled.term;
     place.starts_empty = arguments.starts_empty;
+    place.seed = std::random_device()();
   }
   return places;
 }
@@ -155,7 +157,9 @@ int force_sole_voter(const Config& config, const ForcedStartArguments& arguments
     if (report->blank) {
       fmt::print("  Raft group {}: empty; {}\n", place.wal.group.value(),
                  place.starts_empty ? "ALL OF ITS RECORDS AND CONSUMER OFFSETS WILL BE LOST"
-                                    : "it starts when every node has created it");
+                 : report->awaited
+                     ? "it is not created yet. If it has no leader after the start, force it too"
+                     : "it starts when every node has created it");
       continue;
     }
     fmt::print("  Raft group {}: last term {}, last index {}, known committed {}, voters {}{}\n",

@@ -9,7 +9,7 @@ namespace {
 
 // The catalog is saved in the lowest version that can represent it. Version 2 adds nodes. Version 3 adds
 // leader preferences, the Raft group count and dynamic settings. Version 4 adds users, ACLs and quotas.
-// Version 5 adds credential origins, user groups, logouts and placements.
+// Version 5 adds credential origins, user groups, logouts, placements and a split.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;
@@ -162,6 +162,27 @@ CatalogChange Catalog::apply_change(command::SettleMembers command) {
   return {.replicas = true};
 }
 
+// The child prefers another leader than the parent.
+CatalogChange Catalog::apply_change(command::BeginSplit command) {
+  if (split_) return {};
+  const Placement* const parent = placement(command.split.parent);
+  Placement child{.nodes = parent == nullptr ? std::vector<NodeId>() : parent->nodes, .since = applied_};
+  if (!child.nodes.empty()) std::ranges::rotate(child.nodes, child.nodes.begin() + 1);
+  placements_[command.split.child] = std::move(child);
+  groups_ = command.count;
+  split_ = std::move(command.split);
+  return {.replicas = true};
+}
+
+CatalogChange Catalog::apply_change(const command::FinishSplit& command) {
+  if (!split_ || split_->child != command.child) return {};
+  for (auto& [name, topic] : topics_) {
+    if (split_->reassign(topic)) groups_used_ = std::max(groups_used_, command.child.next());
+  }
+  split_.reset();
+  return {.reassigned = true};
+}
+
 void Catalog::add(Topic topic) {
   for (const PartitionAssignment& assignment : topic.partitions) note(assignment);
   partition_count_ += topic.partitions.size();
@@ -213,6 +234,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
   }
   write_fields(writer, logouts_);
   write_fields(writer, placements_);
+  if (split_) write_fields(writer, *split_);
 }
 
 Status Catalog::load(ByteView state) {
@@ -236,6 +258,7 @@ Status Catalog::load(ByteView state) {
   placements_.clear();
   settings_.clear();
   groups_ = {};
+  split_.reset();
   users_.clear();
   logouts_.clear();
   acls_.clear();
@@ -263,6 +286,7 @@ Status Catalog::load(ByteView state) {
       logouts_.insert(std::move(each));
     for (auto& each : read_fields<std::vector<std::pair<RaftGroupId, Placement>>>(reader))
       placements_.insert(std::move(each));
+    if (!reader.at_end()) split_ = read_fields<Split>(reader);
   }
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint cannot be decoded");
   return {};

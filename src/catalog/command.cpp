@@ -18,6 +18,16 @@ std::optional<CatalogCommand> read_command(std::size_t place, ByteReader& reader
 
 }  // namespace
 
+bool Split::reassign(Topic& topic) const {
+  bool any = false;
+  for (PartitionAssignment& assignment : topic.partitions) {
+    if (!moves(assignment.id)) continue;
+    assignment.group = child;
+    any = true;
+  }
+  return any;
+}
+
 std::vector<std::byte> encode(const CatalogCommand& command) {
   std::vector<std::byte> bytes;
   ByteWriter writer(bytes);

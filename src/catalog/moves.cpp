@@ -13,9 +13,9 @@ bool has_node(const std::vector<NodeId>& nodes, NodeId node) {
 }
 
 std::string min_insync_problem(const Catalog& catalog, const NodeOptions& options, const MoveReplicas& move) {
+  const RaftGroupId holder = catalog.is_new_child(move.group) ? catalog.split()->parent : move.group;
   for (const auto& [name, topic] : catalog.topics()) {
-    if (std::ranges::find(topic.partitions, move.group, &PartitionAssignment::group) ==
-        topic.partitions.end())
+    if (std::ranges::find(topic.partitions, holder, &PartitionAssignment::group) == topic.partitions.end())
       continue;
     const auto needed = resolve(options.topic_defaults, topic.overrides).min_insync_replicas;
     if (std::cmp_greater(needed, move.nodes.size())) {
@@ -24,17 +24,6 @@ std::string min_insync_problem(const Catalog& catalog, const NodeOptions& option
     }
   }
   return {};
-}
-
-// Returns the leader's report with the highest term, or null.
-const LedGroup* newest_report(const ClusterReports& reports, RaftGroupId group) {
-  const LedGroup* newest = nullptr;
-  for (const auto& [node, report] : reports) {
-    for (const LedGroup& led : report.led) {
-      if (led.group == group && (newest == nullptr || led.term > newest->term)) newest = &led;
-    }
-  }
-  return newest;
 }
 
 bool has_replica_outside(const ClusterReports& reports, const LedGroup& led) {
@@ -47,6 +36,16 @@ bool has_replica_outside(const ClusterReports& reports, const LedGroup& led) {
 }
 
 }  // namespace
+
+const LedGroup* newest_report(const ClusterReports& reports, RaftGroupId group) {
+  const LedGroup* newest = nullptr;
+  for (const auto& [node, report] : reports) {
+    for (const LedGroup& led : report.led) {
+      if (led.group == group && (newest == nullptr || led.term > newest->term)) newest = &led;
+    }
+  }
+  return newest;
+}
 
 std::string move_problem(const Catalog& catalog, const NodeOptions& options, const MoveReplicas& move) {
   const NodeList listed = nodes_of(catalog, options);

@@ -6,10 +6,6 @@
 namespace esc::catalog {
 namespace {
 
-std::string byte_string(ByteView bytes) {
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
-}
-
 std::size_t retained_size(const TransferredCommand& command) {
   return sizeof command + command.bytes.size();
 }
@@ -24,7 +20,7 @@ void CatalogSender::add(const Update& update) {
     before_commands_ = update.index;
     return;
   }
-  command_bytes_ += retained_size(commands_.emplace_back(update.index, byte_string(update.bytes)));
+  command_bytes_ += retained_size(commands_.emplace_back(update.index, std::string(as_text(update.bytes))));
   for (; command_bytes_ > limits_.retained_bytes; commands_.pop_front()) {
     command_bytes_ -= retained_size(commands_.front());
     before_commands_ = commands_.front().index;
@@ -70,7 +66,7 @@ SnapshotPart CatalogSender::snapshot_part(const Catalog& catalog, const Transfer
   return {.index = snapshot_index_,
           .total_bytes = snapshot_.size(),
           .offset = offset,
-          .bytes = byte_string(rest.first(std::min(rest.size(), limits_.response_bytes)))};
+          .bytes = std::string(as_text(rest.first(std::min(rest.size(), limits_.response_bytes))))};
 }
 
 Index CatalogReceiver::newest(const Catalog& own) const {

@@ -14,6 +14,7 @@
 #include "esc/catalog/placement.h"
 #include "esc/catalog/quota_keys.h"
 #include "esc/catalog/raft_group_sizing.h"
+#include "esc/catalog/splits.h"
 #include "esc/catalog/topic_keys.h"
 #include "esc/catalog/user_change.h"
 #include "esc/wire/api/group_lag.h"
@@ -33,7 +34,7 @@ std::int64_t replica_count(const ValidationContext& context, const Catalog& mast
 std::int64_t most_replicas(const ValidationContext& context, const Catalog& master) {
   std::int64_t most = 0;
   for (const RaftGroupId group : context.groups_in_use)
-    most = std::max(most, replica_count(context, master, group));
+    if (!master.is_new_child(group)) most = std::max(most, replica_count(context, master, group));
   return most;
 }
 
@@ -43,6 +44,7 @@ std::vector<PartitionAssignment> assign(const ValidationContext& context, const 
                                         const std::vector<PartitionAssignment>& existing, std::int32_t count,
                                         std::int64_t replicas_min) {
   std::vector<RaftGroupId> groups = context.groups_in_use;
+  std::erase_if(groups, [&](RaftGroupId group) { return master.is_new_child(group); });
   const std::int64_t needed = std::min(replicas_min, most_replicas(context, master));
   std::erase_if(groups, [&](RaftGroupId group) { return replica_count(context, master, group) < needed; });
   const auto may_have_any_id = [&](RaftGroupId group) { return !context.partition_max.contains(group); };
@@ -157,6 +159,11 @@ std::unexpected<Rejected> no_such_topic(wire::ErrorCode code = wire::ErrorCode::
   return rejected(code, "no such topic");
 }
 
+std::unexpected<Rejected> no_such_raft_group() {
+  return rejected(wire::ErrorCode::resource_not_found,
+                  "no such Raft group has started; see esctl cluster placement");
+}
+
 struct Validator {
   const ValidationContext& context;
   const Catalog& master;
@@ -175,6 +182,7 @@ struct Validator {
   Validated operator()(const ChangeQuota& admin_request) const;
   Validated operator()(const EndSession& admin_request) const;
   Validated operator()(const MoveReplicas& admin_request) const;
+  Validated operator()(const SplitRaftGroup& admin_request) const;
 
   [[nodiscard]] std::vector<NodeId> replicas(RaftGroupId group) const {
     return replicas_of(master, nodes_of(master, context.options).nodes, group);
@@ -365,7 +373,7 @@ Validated Validator::operator()(const ChooseLeader& admin_request) const {
   return command::SetLeaderPreference{std::move(wanted)};
 }
 
-// The count can only increase, because partitions and consumer groups cannot move between Raft groups.
+// The count can only increase, because Raft groups never merge.
 Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const {
   const RaftGroupCount now = group_count(master, context.options);
   const auto wanted = static_cast<std::uint32_t>(std::max(admin_request.groups, 0));
@@ -375,7 +383,7 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
   };
   if (wanted < now.groups) {
     return reject("the number of Raft groups cannot be reduced (now " + std::to_string(now.groups) +
-                  "), because partitions and consumer groups cannot move between Raft groups");
+                  "), because Raft groups cannot be merged");
   }
   if (context.level < FeatureLevel(2)) {
     return reject(
@@ -388,23 +396,46 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
   }
   if (listed_nodes(master, context.options).size() > kReplicasMax) {
     return reject(
-        "an added Raft group starts on all nodes, so the cluster must have at most seven; add Raft groups "
-        "before the eighth node");
+        "an added Raft group starts on all nodes, so the cluster must have at most seven; use esctl cluster "
+        "split instead");
   }
+  if (master.split() != nullptr)
+    return rejected(wire::ErrorCode::reassignment_in_progress, split_in_progress(*master.split()));
   return command::SetRaftGroupCount{{.groups = wanted, .later = now.later + wanted - now.groups}};
 }
 
 Validated Validator::operator()(const MoveReplicas& admin_request) const {
   if (context.level < kLevelOfPlacements)
     return rejected(wire::ErrorCode::policy_violation, std::string(kMovesNeedLevel));
-  if (std::ranges::find(context.groups_in_use, admin_request.group) == context.groups_in_use.end()) {
-    return rejected(wire::ErrorCode::resource_not_found,
-                    "no such Raft group has started; see esctl cluster placement");
-  }
+  if (std::ranges::count(context.groups_in_use, admin_request.group) == 0) return no_such_raft_group();
+  // The child may move, so that a dead voter can be replaced.
+  if (const Split* const split = master.split(); split != nullptr && split->parent == admin_request.group)
+    return rejected(wire::ErrorCode::reassignment_in_progress, split_in_progress(*split));
   if (std::string problem = move_problem(master, context.options, admin_request); !problem.empty())
     return rejected(wire::ErrorCode::invalid_replica_assignment, std::move(problem));
   if (auto command = begin_move(master, context.options, admin_request)) return *std::move(command);
   return {};
+}
+
+Validated Validator::operator()(const SplitRaftGroup& admin_request) const {
+  if (context.level < kLevelOfPlacements)
+    return rejected(wire::ErrorCode::policy_violation, std::string(kSplitsNeedLevel));
+  if (const Split* const split = master.split()) {
+    if (split->parent == admin_request.parent && split->child == admin_request.child) return {};  // a retry
+    return rejected(wire::ErrorCode::reassignment_in_progress, split_in_progress(*split));
+  }
+  if (const RaftGroupId next(group_count(master, context.options).groups); admin_request.child != next) {
+    return rejected(
+        admin_request.child < next ? wire::ErrorCode::duplicate_resource : wire::ErrorCode::invalid_request,
+        "the cluster now has " + std::to_string(next.value()) +
+            " Raft groups; check with esctl cluster placement whether it still needs the split");
+  }
+  if (std::ranges::count(context.groups_in_use, admin_request.parent) == 0) return no_such_raft_group();
+  auto command = begin_split(master, context.options, context.reports(), admin_request);
+  if (command) return *std::move(command);
+  return rejected(command.error().code == Errc::busy ? wire::ErrorCode::not_enough_replicas
+                                                     : wire::ErrorCode::invalid_request,
+                  std::move(command.error().message));
 }
 
 std::unexpected<Rejected> no_such_user(const std::string& name) {

@@ -62,6 +62,7 @@ class HealthEvaluator {
     evaluate_clocks();
     evaluate_certificates();
     report_moves();
+    report_split();
     report_limits();
     report_datagram_paths();
     report_open();
@@ -368,6 +369,18 @@ class HealthEvaluator {
     if (!groups.empty())
       health_.notes.push_back(counted("Raft group", groups) + (groups.size() == 1 ? " is" : " are") +
                               " moving: see esctl cluster placement");
+  }
+
+  // The child is always the last Raft group.
+  void report_split() {
+    for (const NodeReport& node : nodes_) {
+      if (node.status == nullptr || node.status->groups.empty()) continue;
+      const std::int32_t parent = node.status->groups[node.status->groups.size() - 1].split_from;
+      if (parent < 0) continue;
+      health_.notes.push_back(counted("Raft group", Numbers{parent}) +
+                              " is being split: see esctl cluster placement");
+      return;
+    }
   }
 
   // A limit does not degrade the cluster: restarts and upgrades, which wait for health, remain safe.

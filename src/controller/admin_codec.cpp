@@ -29,7 +29,8 @@ enum class AdminRequestKind : std::uint8_t {
   // Since feature level 4.
   end_session = 12,
   change_user_and_groups = 13,
-  move_replicas = 14
+  move_replicas = 14,
+  split_raft_group = 15
 };
 
 struct ChangeUserAndGroups {
@@ -144,6 +145,11 @@ void write(ByteWriter& writer, const catalog::MoveReplicas& admin_request) {
   write_fields(writer, admin_request);
 }
 
+void write(ByteWriter& writer, const catalog::SplitRaftGroup& admin_request) {
+  write_fields(writer, AdminRequestKind::split_raft_group);
+  write_fields(writer, admin_request);
+}
+
 std::vector<NodeId> nodes_of(const catalog::TopicOverrides& settings) {
   std::vector<NodeId> nodes;
   for (const auto& [place, node] : settings)
@@ -185,6 +191,7 @@ std::optional<catalog::CatalogRequest::Asked> admin_request_of(AdminRequestRecor
     case AdminRequestKind::change_acls:
     case AdminRequestKind::change_quota:
     case AdminRequestKind::move_replicas:
+    case AdminRequestKind::split_raft_group:
     case AdminRequestKind::end_session: break;  // see decode_admin_request()
   }
   return std::nullopt;  // a kind from a later release
@@ -215,6 +222,7 @@ std::optional<catalog::CatalogRequest> decode_admin_request(ByteReader& reader) 
   if (kind == AdminRequestKind::change_quota) return read_own_layout<catalog::ChangeQuota>(reader);
   if (kind == AdminRequestKind::end_session) return read_own_layout<catalog::EndSession>(reader);
   if (kind == AdminRequestKind::move_replicas) return read_own_layout<catalog::MoveReplicas>(reader);
+  if (kind == AdminRequestKind::split_raft_group) return read_own_layout<catalog::SplitRaftGroup>(reader);
   if (kind == AdminRequestKind::change_user_and_groups) {
     auto read = read_fields<ChangeUserAndGroups>(reader);
     if (reader.failed()) return std::nullopt;

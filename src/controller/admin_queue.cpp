@@ -37,12 +37,14 @@ bool revokes(const Host& host, const catalog::CatalogRequest& admin_request) {
 
 bool depends_on_group_count(const catalog::CatalogRequest& admin_request) {
   return std::holds_alternative<catalog::CreateTopic>(admin_request.asked) ||
-         std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked);
+         std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked) ||
+         std::holds_alternative<catalog::SplitRaftGroup>(admin_request.asked);
 }
 
 bool changes_placements(const catalog::CatalogRequest& admin_request) {
   return std::holds_alternative<catalog::MoveReplicas>(admin_request.asked) ||
-         std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked);
+         std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked) ||
+         std::holds_alternative<catalog::SplitRaftGroup>(admin_request.asked);
 }
 
 std::map<RaftGroupId, PartitionId> reported_partition_max(const Host& host, Term term) {
@@ -165,6 +167,7 @@ catalog::ValidationContext AdminQueue::validation_context(const AdminBatch& batc
           .now = host_.time(),
           .groups_in_use = catalog::groups_in_use(host_.options, host_.had_leader),
           .partition_max = reported_partition_max(host_, group_.term()),
+          .reports = host_.reports,
           .prng = host_.env.prng,
           .on_limit = [this, &batch](catalog::Limit limit, const std::string& subject) {
             if (!batch.validate_only) host_.count_rejection(limit, subject);

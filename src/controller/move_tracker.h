@@ -1,4 +1,5 @@
-// Ends each move of a Raft group once its leader reports the placed nodes as the members.
+// Ends each move of a Raft group once its leader reports the placed nodes as the members, and finishes a
+// split once the leader of its child allows it.
 //
 // Threading: the core of Raft group 0.
 #pragma once
@@ -17,6 +18,8 @@ class MoveTracker {
   void do_work(Nanos now);
 
  private:
+  [[nodiscard]] bool propose(const catalog::CatalogCommand& command);
+
   const Host& host_;
   replica::RaftGroup& group_;
   const catalog::Catalog& master_;

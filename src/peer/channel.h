@@ -87,6 +87,10 @@ class Links::Channel final : public io::TransportHandler, public io::DatagramHan
   [[nodiscard]] bool connecting() const { return state_ == State::connecting; }
   [[nodiscard]] bool dialled() const { return dialled_; }
   [[nodiscard]] bool rejected() const { return rejected_; }
+  // Returns true if the peer has rejected the attempt because it has no replica of the Raft group.
+  [[nodiscard]] bool lacked_group() const {
+    return rejected_ && challenge_.rejection == Rejection::wrong_group;
+  }
   // Returns true if the failed attempt reached no node, or a node other than the intended peer.
   [[nodiscard]] bool missed_peer() const {
     return !rejected_ || challenge_.rejection == Rejection::wrong_node ||

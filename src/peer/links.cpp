@@ -386,7 +386,8 @@ void Links::channel_closed(Channel& channel, Errc reason) {
     peer->dialling = nullptr;
     if (!channel.rejected() && !shut_down_ && !peer->removed) log_unreachable(*peer, reason);
     if (channel.missed_peer()) look_elsewhere(*peer);
-    return dial_later(*peer, channel.rejected());
+    // The replicas of a new Raft group open at slightly different times.
+    return dial_later(*peer, channel.rejected() && !channel.lacked_group());
   }
   if (peer->active != &channel) return;
   peer->active = nullptr;

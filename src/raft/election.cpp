@@ -44,6 +44,12 @@ void Core::reset_election_deadline() {
   pause_forgiven_ = false;
 }
 
+void Core::hurry_election() {
+  if (!started_ || leader_ != NodeId(0) || role_ == Role::candidate) return;
+  election_deadline_ = now_;
+  update_deadline();
+}
+
 bool Core::may_campaign() const {
   return electable_ && configurations_.current().is_voter(config_.node);
 }

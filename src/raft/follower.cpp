@@ -162,6 +162,13 @@ void Core::on_install_snapshot(const Message& message, const InstallSnapshot& in
   effects.snapshot_request = SnapshotRequest{message.from, install.index, install.index_term};
 }
 
+bool Core::learn_commit(Index index, Term term, Effects& effects) {
+  if (role_ == Role::leader || !log_.matches(index, term)) return false;
+  verified_ = std::max(verified_, index);
+  commit_to(index, effects);
+  return true;
+}
+
 void Core::snapshot_done(const SnapshotDone& done, Effects& effects) {
   ESC_ASSERT(effects.has_room());
   snapshot_fetch_ = Index(0);

@@ -12,6 +12,57 @@ std::string absent_mark(const std::string& data_directory) {
   return data_directory + std::string(kAbsentSuffix);
 }
 
+std::string awaited_mark(const std::string& data_directory) {
+  return data_directory + std::string(kAwaitedSuffix);
+}
+
+// A mark needs no data block, so it also fits on a full disk.
+Status write_mark(io::Files& files, const std::string& path) {
+  const auto mark = files.open(path, {.write = true, .create = true});
+  if (!mark) return std::unexpected(mark.error());
+  const Status synced = files.sync(*mark);
+  files.close(*mark);
+  return synced ? files.sync_directory(parent_path(path)) : synced;
+}
+
+Status remove_mark(io::Files& files, const std::string& path) {
+  const Status removed = files.remove(path);
+  return removed ? files.sync_directory(parent_path(path)) : removed;
+}
+
+Status mark_absent(io::Files& files, const std::string& data_directory) {
+  const auto awaited = is_awaited(files, data_directory);
+  if (!awaited) return std::unexpected(awaited.error());
+  const std::string mark = absent_mark(data_directory);
+  const Status renamed = *awaited ? files.rename(awaited_mark(data_directory), mark) : Status();
+  return renamed ? write_mark(files, mark) : renamed;
+}
+
+}  // namespace
+
+Result<bool> is_absent(io::Files& files, const std::string& data_directory) {
+  const auto awaited = is_awaited(files, data_directory);
+  return !awaited || *awaited ? awaited : files.exists(absent_mark(data_directory));
+}
+
+Result<bool> is_awaited(io::Files& files, const std::string& data_directory) {
+  return files.exists(awaited_mark(data_directory));
+}
+
+Status begin_awaiting(io::Files& files, const std::string& data_directory) {
+  const auto absent = is_absent(files, data_directory);
+  if (!absent) return std::unexpected(absent.error());
+  if (*absent) return files.sync_directory(parent_path(data_directory));
+  const auto used = files.exists(incarnation_path(data_directory));
+  if (!used) return std::unexpected(used.error());
+  if (*used) return fail(Errc::already_exists, data_directory + " contains data of an earlier start");
+  return write_mark(files, awaited_mark(data_directory));
+}
+
+Status end_awaiting(io::Files& files, const std::string& data_directory) {
+  return remove_mark(files, awaited_mark(data_directory));
+}
+
 Status remove_tree(io::Files& files, const std::string& directory, const std::function<bool()>& cancelled) {
   const auto entries = files.list(directory);
   if (!entries) return entries.error().code == Errc::not_found ? Status() : std::unexpected(entries.error());
@@ -23,21 +74,6 @@ Status remove_tree(io::Files& files, const std::string& directory, const std::fu
       return status;
   }
   return files.remove_directory(directory);
-}
-
-// The mark needs no data block, so it also fits on a full disk.
-Status mark_absent(io::Files& files, const std::string& data_directory) {
-  const auto mark = files.open(absent_mark(data_directory), {.write = true, .create = true});
-  if (!mark) return std::unexpected(mark.error());
-  const Status synced = files.sync(*mark);
-  files.close(*mark);
-  return synced ? files.sync_directory(parent_path(data_directory)) : synced;
-}
-
-}  // namespace
-
-Result<bool> is_absent(io::Files& files, const std::string& data_directory) {
-  return files.exists(absent_mark(data_directory));
 }
 
 Status quarantine_replica(io::Files& files, const RaftGroupOptions& options, const std::string& cause) {
@@ -63,8 +99,7 @@ Result<std::unique_ptr<wal::Log>> recreate_replica(io::Files& files, io::Disk& d
   auto log = create_replica(files, disk, clock, options);
   if (!log) return log;
   Status status = create_incarnation(files, prng, options, /*may_bootstrap=*/false);
-  if (status) status = files.remove(absent_mark(options.data_directory));
-  if (status) status = files.sync_directory(parent_path(options.data_directory));
+  if (status) status = remove_mark(files, absent_mark(options.data_directory));
   if (!status) return std::unexpected(std::move(status.error()));
   return log;
 }

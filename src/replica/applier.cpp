@@ -11,7 +11,7 @@ namespace esc::replica {
 
 void Applier::advance(Index index) {
   ESC_ASSERT(index >= parts_.commit);
-  if (parts_.snapshots.holds_state()) {
+  if (parts_.snapshots.holds_state() || parts_.context.splitting) {
     held_commit_ = std::max(held_commit_, index);
     return;
   }
@@ -23,19 +23,35 @@ void Applier::advance(Index index) {
   while (next_serial_ < parts_.ring.entry_back()) {
     const EntryRecord& record = parts_.ring.entry(next_serial_);
     if (!record.superseded && record.index > index) break;
+    // An installed snapshot may already include the split.
+    if (record.kind == logfmt::EntryKind::split && !record.superseded &&
+        record.index > parts_.context.lineage.split_index) {
+      held_commit_ = std::max(held_commit_, index);
+      parts_.commit = record.index.prev();
+      parts_.splitter.begin();
+      return report_applied(parts_.commit);
+    }
     const std::uint64_t serial = next_serial_++;
     if (!record.superseded) apply_change(serial);
     if (parts_.context.failed) return;
   }
-  // Batches count as applied once they are readable from the ring or the files.
+  report_applied(index);
+}
+
+// Batches count as applied once they are readable from the ring or the files.
+void Applier::report_applied(Index index) {
   parts_.log.applied(index);
   parts_.leadership.committed(index);
   parts_.waiters.committed(index);
 }
 
 void Applier::apply_deferred() {
-  if (held_commit_ > parts_.commit) advance(held_commit_);
-  held_commit_ = Index(0);
+  if (const Index held = std::exchange(held_commit_, Index(0)); held > parts_.commit) advance(held);
+}
+
+void Applier::pass_split() {
+  parts_.ring.settle(next_serial_++);
+  parts_.log.applied(++parts_.commit);
 }
 
 void Applier::apply_change(std::uint64_t serial) {
@@ -45,6 +61,7 @@ void Applier::apply_change(std::uint64_t serial) {
   switch (record.kind) {
     case logfmt::EntryKind::batch: commit_batch(serial); return;  // settled when it is in the segment file
     case logfmt::EntryKind::configuration:                        // in force since it was appended
+    case logfmt::EntryKind::split:                                // see advance()
     case logfmt::EntryKind::none: break;
     case logfmt::EntryKind::noop:
       if (record.index == Index(1))
@@ -158,7 +175,7 @@ void Applier::create_partition(const PartitionIdentity& identity) {
   context.listener.on_partition(context.options.id, **partition);
 }
 
-void Applier::delete_partition(PartitionId id, Index at) {
+void Applier::delete_partition(PartitionId id, std::optional<Index> at) {
   Partition* const partition = parts_.partitions.find(id);
   if (partition == nullptr) return;
   parts_.checkpointer.state().before_deleting(*partition);

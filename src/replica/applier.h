@@ -3,7 +3,8 @@
 // producers, event ids and transactions. The rest belong to a StateMachine, such as the catalog.
 //
 // A snapshot fetch writes batches directly to the partitions' segment files. Applying entries would write to
-// the same files, so entries that are committed during the fetch are applied after it ends.
+// the same files, so entries that are committed during the fetch are applied after it ends. A `split` entry
+// defers the later entries in the same way (splitter.h).
 //
 // Threading: the Raft group's CPU core.
 #pragma once
@@ -27,15 +28,20 @@ class Applier {
   [[nodiscard]] FeatureLevel begun_at() const { return begun_at_; }
 
   void advance(Index index);
-  // Applies the entries that were committed during a snapshot fetch.
+  // Applies the entries that were committed during a snapshot fetch or a split.
   void apply_deferred();
+  // Returns the commit index up to which entries are deferred, or 0.
+  [[nodiscard]] Index deferred() const { return held_commit_; }
+  // Counts the `split` entry at which advance() has stopped as applied.
+  void pass_split();
 
   void adopt_level(FeatureLevel level, WallMs at_ms);
   void create_partition(const PartitionIdentity& identity);
-  // Deletes the partition. Its files are removed once a checkpoint covers index `at`.
-  void delete_partition(PartitionId id, Index at);
+  // See PartitionSet::remove().
+  void delete_partition(PartitionId id, std::optional<Index> at);
 
  private:
+  void report_applied(Index index);
   void apply_change(std::uint64_t serial);
   void commit_batch(std::uint64_t serial);
   [[nodiscard]] Status take_offsets(std::uint64_t serial);
@@ -45,7 +51,7 @@ class Applier {
   void set_rolling(PartitionId id, ByteView body);
 
   RaftGroupParts& parts_;
-  Index held_commit_{0};  // commit index deferred during a snapshot fetch
+  Index held_commit_{0};
   std::uint64_t next_serial_ = 0;
   FeatureLevel begun_at_ = kFeatureLevelFirst;
 };

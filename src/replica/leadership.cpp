@@ -56,6 +56,7 @@ void Leadership::lose() {
   parts_.proposals.lose_leadership();
   parts_.derived_state.lose_leadership();
   parts_.participant.lose_leadership();
+  parts_.splitter.lose_leadership();
   // Only a leader assigns offsets to uncommitted batches.
   if (!context.is_injected(InjectedBug::offsets_kept_at_step_down))
     parts_.tail_cache.take_back(std::max(parts_.applier.next_serial(), parts_.ring.entry_front()));
@@ -135,7 +136,9 @@ void Leadership::transfer_ended(bool done) {
 
 void Leadership::evaluate_fitness(Nanos now) {
   const RaftGroupContext& context = parts_.context;
-  const bool full = parts_.segments.disk_full() || parts_.log.disk_is_short();
+  const bool split_is_stuck = context.splitting && parts_.checkpointer.disk_full();
+  const bool full = parts_.segments.disk_full() || parts_.log.disk_is_short() || split_is_stuck;
+  const bool leads = parts_.leading || (split_is_stuck && parts_.log.core().is_leader());
   const bool needed = now - parts_.peers->leader_heard_at() >= kFullLeadsAfter;
   // A node being decommissioned stays electable, because it may be the only one with all entries. It
   // transfers leadership immediately.
@@ -147,7 +150,7 @@ void Leadership::evaluate_fitness(Nanos now) {
     full_since_ = 0;
   } else if (full_since_ == 0) {
     full_since_ = now;
-  } else if (parts_.leading && !handing_over() && now - full_since_ >= context.options.timeouts.disk_stall) {
+  } else if (leads && !handing_over() && now - full_since_ >= context.options.timeouts.disk_stall) {
     full_since_ = now;  // retry after the same delay if the transfer fails
     if (parts_.log.transfer_leadership(NodeId(0))) {
       context.logger.warn("leadership_offered", {{"group", context.options.id}, {"why", "the disk is full"}});

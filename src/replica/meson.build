@@ -12,6 +12,7 @@ module_sources = files(
     'members/placement_rules.cpp', 'members/repair.cpp', 'members/starts.cpp',
     'snapshot/fetch_throttle.cpp', 'snapshot/id_fetch.cpp', 'snapshot/snapshot_fetch.cpp', 'snapshot/snapshot_messages.cpp',
     'snapshot/snapshot_source.cpp', 'snapshot/snapshots.cpp',
+    'split/child_replica.cpp', 'split/splitter.cpp',
     'transactions/leader_branches.cpp', 'transactions/branches.cpp',
 )
 module_needs = ['base', 'obs', 'raft', 'wire', 'logfmt', 'dedup', 'io', 'wal', 'store', 'peer', 'txn']

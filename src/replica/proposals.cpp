@@ -30,8 +30,10 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
                                                       const txn::Writer* writer) {
   if (const Errc code = accepting(); code != Errc::ok) return std::unexpected(code);
   if (partition.deleted()) return std::unexpected(Errc::not_found);
+  if (partition.leaving()) return std::unexpected(Errc::not_leader);
   auto sequenced = producer_batch(partition.id(), batch);
   if (sequenced) {
+    if (overtakes_first_batch(*sequenced)) return std::unexpected(Errc::not_leader);
     const auto repeated = respond_to_repeated(*sequenced, writer);
     if (!repeated) return std::unexpected(repeated.error());
     if (*repeated) return **repeated;
@@ -70,6 +72,18 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
   stats.bytes_appended += sifted->batch.size();
   const WallMs append_time = partition.log_append_time() ? record.max_timestamp : -1;
   return Appended{record.index, record.base_offset, false, sifted->duplicates, append_time, *branch};
+}
+
+void Proposals::gain_leadership() {
+  constexpr Nanos kRetryTime = 2 * kSecond;  // longer than the retry backoff of clients
+  if (group_.context.is_new_child()) strict_until_ = group_.context.now + kRetryTime;
+}
+
+// The parent may have rejected a producer's first batch on another core just before the child receives the
+// second. If the child stored that one, the retry of the first would be out of order, which is fatal.
+bool Proposals::overtakes_first_batch(const ProducerBatch& batch) const {
+  return group_.context.now < strict_until_ && batch.batch.first_sequence != 0 &&
+         !group_.derived_state.producers().knows(batch.key);
 }
 
 // A record whose event id is in another open transaction is a duplicate only if that transaction commits.
@@ -179,6 +193,9 @@ std::expected<Index, Errc> Proposals::append_command(logfmt::EntryKind kind, Par
   if (const Errc code = rejection(); code != Errc::ok) return std::unexpected(code);
   if (logfmt::since(kind) > group_.context.level && kind != logfmt::EntryKind::level)
     return std::unexpected(Errc::unsupported);
+  if (const Partition* const target = group_.partitions.find(partition);
+      target != nullptr && target->leaving())
+    return std::unexpected(Errc::not_leader);
   return group_.log.append(kind, partition, body);
 }
 

@@ -36,10 +36,12 @@ class Proposals final : public CommandLog {
   [[nodiscard]] std::expected<Index, Errc> set_log_start(PartitionId id, Offset start);
   [[nodiscard]] std::expected<std::int64_t, Errc> take_producer_id();
   void raise_level(FeatureLevel level);
+  void gain_leadership();
   void lose_leadership() { level_proposed_ = FeatureLevel(0); }
 
  private:
   [[nodiscard]] Errc rejection() const;
+  [[nodiscard]] bool overtakes_first_batch(const ProducerBatch& batch) const;
   void confirm_clock(const Partition& partition, ByteView batch, std::optional<WallMs> max_timestamp);
   // Checks the sequence number of an idempotent producer's batch. If the batch is a retry, returns the
   // position at which it was first appended. Returns nullopt if the batch is new and continues the sequence.
@@ -57,6 +59,7 @@ class Proposals final : public CommandLog {
 
   RaftGroupState& group_;
   Checkpointer& checkpointer_;
+  Nanos strict_until_ = 0;       // see overtakes_first_batch()
   FeatureLevel level_proposed_;  // the feature level that this leader has proposed, or 0
 };
 

@@ -44,11 +44,12 @@ Status quarantine_damaged(io::Files& files, obs::LogSource log, const RaftGroupO
 Result<std::unique_ptr<RaftGroup>> RaftGroup::open(io::Env env, obs::LogSource log,
                                                    const RaftGroupOptions& options,
                                                    RaftGroupObserver& listener, RaftGroupOwner& owner,
-                                                   const std::function<void()>& pump) {
+                                                   const std::function<void()>& pump,
+                                                   std::unique_ptr<wal::Log> empty_wal) {
   if (Status status = quarantine_damaged(env.files, log, options); !status)
     return std::unexpected(std::move(status.error()));
   auto parts = std::make_unique<RaftGroupParts>(env, log, options, listener, owner);
-  Status status = Recovery(*parts, pump).run();
+  Status status = Recovery(*parts, pump).run(std::move(empty_wal));
   if (status) return std::unique_ptr<RaftGroup>(new RaftGroup(std::move(parts)));
   // Forced reconfiguration leaves no peer to resynchronize from. (A joined node lists peers but no voters.)
   if (status.error().code == Errc::corruption && options.peers.size() >= 2 &&
@@ -90,6 +91,7 @@ std::uint32_t RaftGroup::do_work(Nanos now) {
   work += parts.log.submit(now);
   work += parts.write_segments();
   parts.log.reclaim_apart();
+  work += parts.splitter.do_work(now);
   work += parts.checkpointer.do_work(now);
   work += parts.expiry.do_work(now, parts.timekeeper.time_is_settled());
   work += parts.compactor.do_work(now);
@@ -115,6 +117,7 @@ Nanos RaftGroup::next_deadline() const {
   Nanos deadline = std::min(now + kSecond, parts.log.next_deadline());
   deadline = std::min(deadline, std::max(parts.snapshots.next_deadline(), soon));
   deadline = std::min(deadline, std::max(parts.compactor.next_deadline(), soon));
+  deadline = std::min(deadline, parts.splitter.next_deadline());
   if (parts.segments.unwritten_bytes() > 0) deadline = std::min(deadline, now + 20 * kMillisecond);
   if (parts.peers != nullptr) deadline = std::min(deadline, parts.peers->next_deadline());
   return deadline;
@@ -141,11 +144,11 @@ bool RaftGroup::stopped() const {
     return false;
   // Data that did not fit on the full disk is still in the WAL, and the next start replays it.
   if (parts.segments.disk_full() || parts.checkpointer.disk_full()) return true;
-  // There is no final checkpoint during a snapshot fetch (the files are ahead of the Raft log) or with
-  // keep_whole_log().
+  // There is no final checkpoint during a snapshot fetch (the files are ahead of the Raft log), with
+  // keep_whole_log(), or while the child of a split needs the previous one.
   const Index last = std::min(parts.commit, parts.log.core().durable_index());
-  const bool checkpointed =
-      parts.snapshots.holds_state() || parts.checkpointer.held() || parts.checkpointer.covered() == last;
+  const bool checkpointed = parts.snapshots.holds_state() || parts.checkpointer.held() ||
+                            parts.splitter.keeps_checkpoint() || parts.checkpointer.covered() == last;
   return parts.segments.idle() && checkpointed;
 }
 
@@ -281,7 +284,8 @@ bool RaftGroup::awaits_placement() const {
 }
 
 bool RaftGroup::obsolete() const {
-  if (parts_->peers == nullptr || parts_->context.failed || core().is_leader()) return false;
+  if (parts_->peers == nullptr || parts_->context.failed || core().is_leader() || parts_->splitter.busy())
+    return false;
   const Placement& placement = parts_->peers->placement();
   if (parts_->context.is_injected(InjectedBug::placement_alone_deletes))
     return !placement.includes(core().node());
@@ -349,6 +353,45 @@ bool RaftGroup::handed_over() const {
   return parts_->leadership.handed_over();
 }
 
+// --- splits ---
+
+void RaftGroup::prepare_split(RaftGroupId child) {
+  parts_->splitter.prepare(child);
+}
+
+bool RaftGroup::propose_split(RaftGroupId child, std::span<const PartitionId> partitions) {
+  return parts_->splitter.propose(child, partitions);
+}
+
+std::optional<ChildOrigin> RaftGroup::pending_child() const {
+  return parts_->splitter.pending_child();
+}
+
+void RaftGroup::child_created() {
+  parts_->splitter.child_created();
+}
+
+bool RaftGroup::has_split_off(RaftGroupId child) const {
+  return parts_->context.lineage.split.child >= child && !parts_->splitter.busy();
+}
+
+void RaftGroup::set_splits_finished_below(RaftGroupId child) {
+  parts_->context.splits_finished_below = child;
+}
+
+void RaftGroup::campaign() {
+  parts_->splitter.campaign();
+}
+
+RaftGroupId RaftGroup::parent() const {
+  const std::vector<RaftGroupId>& ancestors = parts_->context.lineage.ancestors;
+  return ancestors.empty() ? id() : ancestors.back();
+}
+
+bool RaftGroup::origin_settled() const {
+  return parts_->splitter.origin_settled();
+}
+
 // --- reading ---
 
 Partition* RaftGroup::find(PartitionId id) const {
@@ -367,12 +410,18 @@ bool RaftGroup::serves_as_follower() const {
   return parts_->follower_reads.allowed();
 }
 
+bool RaftGroup::knows_log_ends() const {
+  return leading() && !parts_->context.splitting;
+}
+
 bool RaftGroup::can_serve_reads(const raft::Progress& peer) const {
   return parts_->follower_reads.allowed_at(peer);
 }
 
+// The child may already append to a partition that is leaving.
 PartitionReader RaftGroup::reader(PartitionId id) const {
-  return {*parts_, find(id)};
+  Partition* const partition = find(id);
+  return {*parts_, partition != nullptr && !partition->leaving() ? partition : nullptr};
 }
 
 bool RaftGroup::in_tail_cache(const Partition& partition, Offset offset) const {

@@ -13,6 +13,7 @@
 #include "esc/replica/raft_group_options.h"
 #include "esc/replica/raft_group_stats.h"
 #include "raft_group_clock.h"
+#include "split/lineage.h"
 #include "state_machine_set.h"
 #include "suspect_stamps.h"
 
@@ -37,6 +38,16 @@ struct RaftGroupContext {
   bool recovering = false;                  // the WAL is being replayed
   bool shutting_down = false;               // no more proposals
   bool failed = false;                      // nothing is acknowledged any more
+
+  Lineage lineage{};
+  // The catalog shows as finished every split whose child has a lower id.
+  RaftGroupId splits_finished_below{};
+  bool splitting = false;  // no entry is applied until the checkpoint of a split is durable
+
+  // Returns true if a split has created this Raft group and may be unfinished.
+  [[nodiscard]] bool is_new_child() const {
+    return lineage.born != Index(0) && options.id >= splits_finished_below;
+  }
   // Returns the time used for expiry and for Raft log entries.
   [[nodiscard]] WallMs time() const {
     return is_injected(InjectedBug::own_clock_expires) ? env.clock.wall_ms() : clock.time(env.clock.now());

@@ -15,7 +15,8 @@ RaftGroupParts::RaftGroupParts(io::Env env, obs::LogSource logger, const RaftGro
       proposals(*this, checkpointer),
       expiry(*this, proposals, checkpointer),
       compactor(*this, checkpointer, snapshots, source),
-      snapshots(*this, {applier, checkpointer, compactor, repair, peers}),
+      splitter(*this),
+      snapshots(*this, {applier, checkpointer, compactor, splitter, repair, peers}),
       follower_reads(*this, snapshots),
       timekeeper(*this, checkpointer, peers) {
   context.fail = [this](const std::string& what) { fail(what); };
@@ -24,8 +25,8 @@ RaftGroupParts::RaftGroupParts(io::Env env, obs::LogSource logger, const RaftGro
 }
 
 std::uint32_t RaftGroupParts::write_segments() {
-  const bool urgent = context.shutting_down || context.recovering || log.disk_is_short() ||
-                      (peers != nullptr && peers->frees_room());
+  const bool urgent = context.shutting_down || context.recovering || context.splitting ||
+                      log.disk_is_short() || (peers != nullptr && peers->frees_room());
   using Pace = SegmentWriter::Pace;
   const Pace pace = urgent ? Pace::urgent : checkpointer.allows_deferral() ? Pace::deferring : Pace::lazy;
   const std::uint32_t begun = segments.do_work(context.now, pace);
@@ -40,8 +41,9 @@ bool RaftGroupParts::disk_full() {
 
 void RaftGroupParts::set_leading(bool leads) {
   if (std::exchange(leading, leads) == leads) return;
-  if (leads) return context.state_machines.leadership_gained(proposals);
-  context.state_machines.leadership_lost();
+  if (!leads) return context.state_machines.leadership_lost();
+  proposals.gain_leadership();
+  context.state_machines.leadership_gained(proposals);
 }
 
 void RaftGroupParts::report_events() {

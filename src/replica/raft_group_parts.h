@@ -2,7 +2,7 @@
 // components (applier, leadership, checkpointer, peers, recovery) have access to the whole struct.
 //
 //   proposals --> log --> applier --> segments, derived_state, waiters
-//                  ^----- peers, leadership, membership, admission, snapshots, repair
+//                  ^----- peers, leadership, membership, admission, snapshots, repair, splitter
 //
 // Threading: the Raft group's CPU core.
 #pragma once
@@ -26,6 +26,7 @@
 #include "raft_group_state.h"
 #include "snapshot/snapshot_source.h"
 #include "snapshot/snapshots.h"
+#include "split/splitter.h"
 #include "timekeeper.h"
 #include "waiters.h"
 
@@ -52,6 +53,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   Proposals proposals;
   Expiry expiry;
   Compactor compactor;
+  Splitter splitter;
   Snapshots snapshots;
   FollowerReads follower_reads;
   Timekeeper timekeeper;

@@ -11,7 +11,7 @@
 
 namespace esc::replica {
 
-Status Recovery::run() {
+Status Recovery::run(std::unique_ptr<wal::Log> empty_wal) {
   RaftGroupContext& context = parts_.context;
   const Nanos started = context.now = context.env.clock.now();
   const std::string& directory = context.options.data_directory;
@@ -20,12 +20,20 @@ Status Recovery::run() {
   // before the WAL that it covers is recycled.
   if (Status status = context.env.files.sync_directory(directory); !status) return status;
   if (Status status = load_checkpoint(); !status) return status;
+  // The same applies to the removal of the mark that kept a new replica from starting.
+  if (empty_wal == nullptr && checkpoint_.through == checkpoint_.lineage.born) {
+    if (Status status = context.env.files.sync_directory(parent_path(directory)); !status) return status;
+  }
 
   context.recovering = true;
   parts_.commit = checkpoint_.through;
   last_index_ = checkpoint_.through;
   wal::RecoveryReport report;
-  if (Status status = open_log(report); !status) return status;
+  if (empty_wal != nullptr) {
+    adopt_empty_log(std::move(empty_wal));
+  } else if (Status status = open_log(report); !status) {
+    return status;
+  }
   // Apply only entries recorded as committed. The rest wait for the leader, or for a sole voter's own no-op.
   const bool all = context.is_injected(InjectedBug::replay_applies_uncommitted);
   if (Status status = commit(all ? last_index_ : std::min(report.commit, last_index_)); !status)
@@ -36,9 +44,7 @@ Status Recovery::run() {
   while (votes_alone() && !parts_.log.has_room_to_lead() && !parts_.segments.idle()) {
     if (Status status = make_room(); !status) return status;
   }
-  parts_.partitions.remove_unclaimed_files();
-  if (Status status = parts_.derived_state.ids().files().remove_orphan_files(context.env.files); !status)
-    return status;
+  if (Status status = remove_leftovers(); !status) return status;
   if (Status status = parts_.checkpointer.state().recovered(checkpoint_.state); !status) return status;
   context.recovering = false;
 
@@ -52,6 +58,16 @@ Status Recovery::run() {
                                           {"partitions", parts_.partitions.list().size()},
                                           {"milliseconds", (now - started) / kMillisecond}});
   return {};
+}
+
+// The files of a pending child would look like leftovers.
+Status Recovery::remove_leftovers() {
+  const RaftGroupContext& context = parts_.context;
+  const bool has_child =
+      context.lineage.pending == PendingChild::full && !context.is_injected(InjectedBug::start_removes_child);
+  parts_.partitions.remove_unclaimed_files(has_child ? context.lineage.split.partitions
+                                                     : std::vector<PartitionId>());
+  return has_child ? Status() : parts_.derived_state.ids().files().remove_orphan_files(context.env.files);
 }
 
 Status Recovery::start_empty(std::unique_ptr<wal::Log> wal) {
@@ -93,6 +109,8 @@ Status Recovery::load_checkpoint() {
                                             "; check whether directories were mixed up");
   }
   if (checkpoint_.has_copied_members()) parts_.copied_members = std::exchange(checkpoint_.configuration, {});
+  checkpoint_.drop_child_partitions();
+  context.lineage = checkpoint_.lineage;
   newest_time_ = checkpoint_.log_ms;
   parts_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
   parts_.partitions.highest_id().raise_to(checkpoint_.partition_max);
@@ -134,6 +152,11 @@ Status Recovery::open_log(wal::RecoveryReport& report) {
   discard();
   parts_.log.begin_behind(checkpoint_.through, checkpoint_.through_term);
   return {};
+}
+
+void Recovery::adopt_empty_log(std::unique_ptr<wal::Log> wal) {
+  parts_.log.open(std::move(wal));
+  if (checkpoint_.installed) parts_.log.begin_behind(checkpoint_.through, checkpoint_.through_term);
 }
 
 Status Recovery::replay(const wal::RecoveredFrame& frame) {
@@ -308,7 +331,8 @@ void Recovery::start_core(const wal::RecoveryReport& report) {
   restored.snapshot_term = checkpoint_.through_term;
   restored.runs = runs_;
   restored.last_index = last_index_;
-  restored.commit = restored.applied = parts_.commit;
+  restored.applied = parts_.commit;
+  restored.commit = std::max(parts_.commit, parts_.applier.deferred());
   restored.configuration =
       checkpoint_.configuration.voters.empty() ? initial_members() : checkpoint_.configuration;
   std::span<const raft::ConfigurationEntry> configurations = configurations_;

@@ -16,13 +16,16 @@ class Recovery {
   // `pump` runs one event loop iteration, so that I/O started by the replay can finish.
   Recovery(RaftGroupParts& parts, const std::function<void()>& pump) : parts_(parts), pump_(pump) {}
 
-  [[nodiscard]] Status run();
+  // `empty_wal` is null unless create_replica() has just opened the WAL.
+  [[nodiscard]] Status run(std::unique_ptr<wal::Log> empty_wal);
   // Starts a replica that has nothing to recover.
   [[nodiscard]] Status start_empty(std::unique_ptr<wal::Log> wal);
 
  private:
   [[nodiscard]] Status load_checkpoint();
   [[nodiscard]] Status open_log(wal::RecoveryReport& report);
+  void adopt_empty_log(std::unique_ptr<wal::Log> wal);
+  [[nodiscard]] Status remove_leftovers();
   [[nodiscard]] Status open_membership(const wal::RecoveryReport& report);
   [[nodiscard]] Status check_never_member() const;
   void start_core(const wal::RecoveryReport& report);

@@ -50,10 +50,16 @@ void Waiters::respond(const raft::ReadResult& answer) {
   if (answer.request != request_) return;  // the request already failed at step-down
   IntrusiveList<CommitWaiter> answered;
   while (!reads_asked_.empty()) answered.push_back(reads_asked_.pop_front());
-  ESC_ASSERT(answer.code != Errc::ok || answer.index <= group_.commit);
+  const bool deferred = answer.code == Errc::ok && answer.index > group_.commit;
+  ESC_ASSERT(!deferred || group_.context.splitting);
   while (!answered.empty()) {
     CommitWaiter& waiter = answered.pop_front();
-    waiter.done(waiter, answer.code);
+    if (deferred) {
+      waiter.index = answer.index;
+      commits_.push_back(waiter);
+    } else {
+      waiter.done(waiter, answer.code);
+    }
   }
   if (group_.leading && reads_asked_.empty() && !reads_waiting_.empty()) ask();
 }

@@ -32,13 +32,17 @@ std::string NodeControl::failure() {
   return failure_;
 }
 
+void NodeControl::restart(const std::string& why) {
+  restarts.store(true, std::memory_order_relaxed);  // published by fail()
+  fail(why);
+}
+
 void NodeControl::restart_with(catalog::RaftGroupCount count, const std::string& why) {
   {
     const std::lock_guard lock(mutex_);
     restart_count_ = count;
   }
-  restarts.store(true, std::memory_order_relaxed);  // published by fail()
-  fail(why);
+  restart(why);
 }
 
 Status NodeControl::prepare_restart() {

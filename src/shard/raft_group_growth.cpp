@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "esc/broker/lifecycle.h"
+#include "esc/replica/absent_replica.h"
 #include "esc/replica/new_replica.h"
+#include "replica_moves.h"
 
 namespace esc::shard {
 namespace {
@@ -28,20 +30,35 @@ RaftGroupGrowth::RaftGroupGrowth(Node& node, obs::LogSource log)
   done = [](SideCall& call, broker::Broker&) { --static_cast<RaftGroupGrowth&>(call).pending_; };
 }
 
-// A Raft group gets partitions only after all members have opened it. Therefore only a node that is new, or
-// that has lost data, restarts here.
+// A Raft group without a placement gets partitions only after all nodes have opened it. Therefore only a node
+// that is new, or that has lost data, restarts here.
 bool RaftGroupGrowth::check_catalog() {
   const catalog::Catalog& catalog = broker::committed_catalog(shard_.broker());
-  const catalog::RaftGroupCount count = catalog.groups();
+  catalog::RaftGroupCount count = catalog.groups();
   if (count.groups == 0) return true;
   if (count.groups - count.later == shard_.options().broker.first_groups() &&
       catalog.groups_used() <= RaftGroupId(opened_))
     return true;
   if (step_ == Step::open) return false;  // a new replica already runs, and the other cores reply soon
+  if (opens_without_restart(catalog)) return false;
+  // A start creates an empty replica, which must not take the place of a child.
+  if (catalog.split() != nullptr && count.groups > opened_) count = {count.groups - 1, count.later - 1};
   node_.control().restart_with(
       count, "the cluster has " + std::to_string(count.groups) + " Raft groups, but this node has opened " +
                  std::to_string(opened_) + "; the node restarts to open all of them");
   return false;
+}
+
+// Marking Raft groups as awaited takes only a few syncs, for which core 0 can wait.
+bool RaftGroupGrowth::opens_without_restart(const catalog::Catalog& catalog) const {
+  const catalog::RaftGroupCount count = catalog.groups();
+  if (count.groups - count.later != shard_.options().broker.first_groups() || stopping() ||
+      (!busy() && !created_))
+    return false;
+  for (RaftGroupId id(opened_); id.value() < count.groups; ++id) {
+    if (catalog.placement(id) == nullptr) return false;
+  }
+  return true;
 }
 
 std::uint32_t RaftGroupGrowth::do_work(Nanos now) {
@@ -66,13 +83,22 @@ std::uint32_t RaftGroupGrowth::do_work(Nanos now) {
 }
 
 bool RaftGroupGrowth::begin(Nanos now) {
-  const broker::CoreContext& context = shard_.broker().context();
-  if (context.cluster().catalog().groups().groups <= opened_ || now < retry_at_) return false;
-  target_ = context.cluster().catalog().groups();
+  const catalog::Catalog& catalog = broker::committed_catalog(shard_.broker());
+  const catalog::RaftGroupCount count = catalog.groups();
+  if (count.groups <= opened_ || now < retry_at_ ||
+      count.groups - count.later != shard_.options().broker.first_groups() ||
+      !node_.control().all_recovered.load(std::memory_order_acquire))
+    return false;
+  target_ = count;
+  awaited_.clear();
+  for (RaftGroupId id(opened_); id.value() < target_.groups; ++id) {
+    if (catalog.placement(id) != nullptr) awaited_.insert(id);
+  }
   placement_.extend(target_.groups, shard_.leader_share());
   wals_.resize(target_.groups);
   step_ = Step::create;
-  created_ = shard_.group_manager().check_space(target_.groups - opened_);
+  const auto replicas = static_cast<std::uint32_t>(target_.groups - opened_ - awaited_.size());
+  created_ = replicas == 0 ? Status() : shard_.group_manager().check_space(replicas);
   if (!created_) return true;
   pending_ = 1;
   shard_.run_on_side_thread(node_.control().file_thread, *this);
@@ -84,17 +110,25 @@ Status RaftGroupGrowth::create_files() {
   const auto manager = [this](RaftGroupId id) -> const RaftGroupManager& {
     return node_.shards()[placement_.core_of(id).value()]->group_manager();
   };
+  // The marks come first, because a later failure may restart the node.
+  for (const RaftGroupId id : awaited_) {
+    wals_[id.value()].reset();
+    Status status = replica::begin_awaiting(node_.files(), manager(id).options_of(id).data_directory);
+    if (!status) return status;
+  }
   for (RaftGroupId id(opened_); id.value() < target_.groups; ++id) {
-    if (wals_[id.value()] != nullptr) continue;
+    if (wals_[id.value()] != nullptr || awaited_.contains(id)) continue;
     if (stopping()) return fail(Errc::busy, "the node is shutting down");
     auto wal = manager(id).create_files(id);
     if (!wal) return std::unexpected(wal.error());
     wals_[id.value()] = std::move(*wal);
   }
   Status status = node_.control().save_group_count(target_);
-  for (RaftGroupId id(opened_); status && id.value() < target_.groups; ++id)
+  for (RaftGroupId id(opened_); status && id.value() < target_.groups; ++id) {
+    if (awaited_.contains(id)) continue;
     status =
         replica::create_incarnation(node_.files(), prng_, manager(id).options_of(id), /*may_bootstrap=*/true);
+  }
   return status;
 }
 
@@ -127,7 +161,10 @@ void RaftGroupGrowth::on_core_call(broker::CoreContext& target, CoreCall& call) 
 void RaftGroupGrowth::run_on_core(Shard& shard) {
   if (step_ == Step::announce) return shard.raise_group_count(target_, placement_);
   std::vector<RaftGroupId> ids = placement_.groups_of(shard.core());
-  std::erase_if(ids, [this](RaftGroupId id) { return id.value() < opened_; });
+  for (const RaftGroupId id : ids) {
+    if (awaited_.contains(id)) shard.moves().add_absent(id);
+  }
+  std::erase_if(ids, [this](RaftGroupId id) { return id.value() < opened_ || awaited_.contains(id); });
   if (Status status = shard.group_manager().open_new(ids, wals_); !status)
     node_.control().fail(status.error().message);
 }

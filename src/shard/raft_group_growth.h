@@ -5,10 +5,13 @@
 //   announce  each core extends its tables, so that it accepts messages about the new Raft groups
 //   open      each core opens its new replicas
 //
+// A Raft group that has a placement is only marked as awaited. A move or a split creates its replica.
+//
 // Threading: core 0. During a step, the file thread or the other cores use the members below `step_`.
 #pragma once
 
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "esc/shard/node.h"
@@ -36,6 +39,7 @@ class RaftGroupGrowth : private broker::SideCall {
 
   [[nodiscard]] bool begin(Nanos now);
   [[nodiscard]] bool stopping() const { return node_.control().stop.load(std::memory_order_relaxed); }
+  [[nodiscard]] bool opens_without_restart(const catalog::Catalog& catalog) const;
   [[nodiscard]] Status create_files();
   void on_files_failed(Nanos now);
   void send_to_cores(Step step);
@@ -51,6 +55,7 @@ class RaftGroupGrowth : private broker::SideCall {
   Step step_ = Step::idle;
   std::uint32_t opened_;
   catalog::RaftGroupCount target_;
+  std::set<RaftGroupId> awaited_;
   RaftGroupPlacement placement_;
   std::vector<std::unique_ptr<wal::Log>> wals_;  // indexed by Raft group id; kept for a retry
   Prng prng_;

@@ -76,6 +76,12 @@ Status RaftGroupManager::open_moved(RaftGroupId id, std::unique_ptr<wal::Log> wa
   });
 }
 
+Status RaftGroupManager::open_child(RaftGroupId id, std::unique_ptr<wal::Log> wal) {
+  return add({&id, 1}, [&](const replica::RaftGroupOptions& group) {
+    return replica::RaftGroup::open(env_, log_, group, observer_, owner_, {}, std::exchange(wal, nullptr));
+  });
+}
+
 replica::RaftGroup* RaftGroupManager::find(RaftGroupId id) const {
   const auto found = std::ranges::find(groups_, id, &replica::RaftGroup::id);
   return found == groups_.end() ? nullptr : found->get();

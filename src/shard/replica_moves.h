@@ -1,17 +1,20 @@
 // Creates and deletes the replicas of one core as their Raft groups move
-// (docs/decisions/0067-replica-moves.md).
+// (docs/decisions/0067-replica-moves.md), and creates the children of splits.
 //
 //   open --obsolete--> closing --> closed --delete files--> absent --placed: create files--> open
+//                                                    awaited --ChildCall: take the parent's files--> open
 //
 // The file thread deletes and creates the files, for one Raft group of the core at a time.
 //
 // Threading: the core. While busy() is true, the file thread uses the members below `busy_`.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
 
+#include "child_call.h"
 #include "esc/shard/node.h"
 
 namespace esc::shard {
@@ -20,8 +23,10 @@ class ReplicaMoves : private broker::SideCall {
  public:
   ReplicaMoves(Node& node, Shard& shard, obs::LogSource log);
 
-  // Takes charge of a Raft group of this core that recovery has found absent.
+  // Takes charge of a Raft group of this core that has no replica yet.
   void add_absent(RaftGroupId id) { missing_[id] = {}; }
+  // Replies when the step has succeeded or must be repeated.
+  void enqueue(ChildCall& call) { calls_.push_back(&call); }
   std::uint32_t do_work(Nanos now);
   // Returns true while the file thread works or a replica is closing.
   [[nodiscard]] bool busy() const;
@@ -30,26 +35,39 @@ class ReplicaMoves : private broker::SideCall {
   // A Raft group of this core without an open replica.
   struct Missing {
     std::unique_ptr<replica::RaftGroup> closing{};
-    bool has_files = true;    // files may be left over, and must be deleted first
-    bool keeps_data = false;  // the files are to be quarantined instead
-    bool was_open = false;    // the deletion is to be logged
+    std::unique_ptr<wal::Log> wal{};  // prepared for the child of a split
+    bool has_files = true;            // files may be left over, and must be deleted first
+    bool keeps_data = false;          // the files are to be quarantined instead
+    bool was_open = false;            // the deletion is to be logged
     Nanos retry_at = 0;
   };
 
   [[nodiscard]] bool stopping() const { return node_.control().stop.load(std::memory_order_relaxed); }
   void close_obsolete();
   std::uint32_t advance_closing(RaftGroupId id, Missing& missing, Nanos now);
+  // Returns true if a split may still need the Raft group's files, or create its replica.
+  [[nodiscard]] bool is_reserved(RaftGroupId id) const;
   void begin_file_work(Nanos now);
   [[nodiscard]] Status work_on_files();
   void end_file_work();
+  void report_failure();
+
+  void begin_child_step(Nanos now);
+  [[nodiscard]] Status work_on_child();
+  void end_child_step();
+  void reply(bool succeeded);
 
   Node& node_;
   Shard& shard_;
   obs::LogSource log_;
   std::map<RaftGroupId, Missing> missing_;
   Nanos next_look_ = 0;
+  std::deque<ChildCall*> calls_;
+  Nanos child_retry_at_ = 0;
+  RaftGroupId released_;  // see ChildCall::Step::release
   bool busy_ = false;
   RaftGroupId id_;
+  ChildCall* call_ = nullptr;  // set if the work is a step of a split
   bool creates_ = false;
   bool quarantines_ = false;
   Prng prng_;

@@ -12,6 +12,7 @@
 #include "peer_listener.h"
 #include "raft_group_growth.h"
 #include "replica_moves.h"
+#include "replica_splits.h"
 
 namespace esc::shard {
 namespace {
@@ -42,7 +43,8 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, Node& node, obs::LogSo
       broker_(env_of_clients(), log, metrics, options.broker, *this),
       groups_(options_, loop, env_, log, metrics, broker_, *this,
               [this](replica::RaftGroup& group) { broker_.add_group(group); }),
-      moves_(std::make_unique<ReplicaMoves>(node, *this, log)) {
+      moves_(std::make_unique<ReplicaMoves>(node, *this, log)),
+      splits_(std::make_unique<ReplicaSplits>(node, *this)) {
   outbox_.reserve(1024);
   placement_.extend(options.broker.groups, leader_share());
   route_groups();
@@ -236,8 +238,7 @@ void Shard::on_damaged(RaftGroupId group, const std::string& what) {
                                {"next",
                                 "the process restarts, quarantines the Raft group's data and resynchronizes "
                                 "it from the other nodes"}});
-  control_.restarts.store(true, std::memory_order_relaxed);  // published by fail()
-  control_.fail(what);
+  control_.restart(what);
 }
 
 bool Shard::on_other_group_count(std::uint16_t groups) {
@@ -346,7 +347,10 @@ std::uint32_t Shard::turn(Nanos now) {
   work += broker_.do_work(now);
   work += let_groups_work(now);
   if (layout_file_ != nullptr && phase_ < Phase::draining) layout_file_->do_work(now);
-  if (phase_ != Phase::recovered) work += moves_->do_work(now);
+  if (phase_ != Phase::recovered) {
+    work += splits_->do_work(now);
+    work += moves_->do_work(now);
+  }
   if (node_links_ != nullptr) work += run_node_links(now);
   if (peer_listener_ != nullptr) work += peer_listener_->do_work(now);
   if (options_.core == CoreId(0) && phase_ == Phase::serving) {
@@ -360,8 +364,7 @@ std::uint32_t Shard::turn(Nanos now) {
 
 bool Shard::check_catalog() {
   if (!broker::catalog_is_abandoned(broker_)) return growth_->check_catalog();
-  control_.restarts.store(true, std::memory_order_relaxed);  // published by fail()
-  control_.fail(
+  control_.restart(
       "Raft group 0 has had a forced reconfiguration; the node restarts to load its cluster metadata");
   return false;
 }
@@ -410,7 +413,7 @@ std::uint32_t Shard::advance_phase(Nanos now) {
       return 1;
     case Phase::draining:
       if (!broker::drained(broker_, now) && now < drain_deadline_) return 0;
-      if (moves_->busy() || (growth_ != nullptr && growth_->busy())) return 0;
+      if (moves_->busy() || splits_->busy() || (growth_ != nullptr && growth_->busy())) return 0;
       if (layout_file_ != nullptr && layout_file_->busy()) return 0;
       broker_.close_all();
       control_.shards_drained.fetch_add(1, std::memory_order_acq_rel);

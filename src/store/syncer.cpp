@@ -122,7 +122,8 @@ void Syncer::directory_synced() {
 void Syncer::save_indexes() {
   for (auto& segment : log_.row.segments) {
     if (segment->bytes == 0 || segment->index_saved) continue;
-    if (!segment->sealed && segment->bytes < segment->index_saved_bytes + kIndexSaveBytes) continue;
+    const std::uint64_t growth = op_->whole_index ? 1 : kIndexSaveBytes;
+    if (!segment->sealed && segment->bytes < segment->index_saved_bytes + growth) continue;
     save_index(*segment);
     return;
   }

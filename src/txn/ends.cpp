@@ -9,11 +9,25 @@ namespace {
 // Clients expect a new producer id after this epoch.
 constexpr std::int16_t kEpochMax = 32'766;
 
+// A child of a split takes the place of its ancestors, because it may have inherited their branch.
+bool includes_sender(const std::vector<RaftGroupId>& groups, const Message& join) {
+  const auto is_listed = [&groups](RaftGroupId group) { return std::ranges::binary_search(groups, group); };
+  return is_listed(join.group) || std::ranges::any_of(join.relatives, is_listed);
+}
+
+// Adds a Raft group to a sorted list. Returns false if the list already has it.
+bool add_participant(std::vector<RaftGroupId>& groups, RaftGroupId group) {
+  const auto at = std::ranges::lower_bound(groups, group);
+  if (at != groups.end() && *at == group) return false;
+  groups.insert(at, group);
+  return true;
+}
+
 wire::ErrorCode why_over(const Record* known, const Message& join) {
   if (known == nullptr || hash_of(known->id) != join.writer.id)
     return wire::ErrorCode::invalid_producer_id_mapping;
   if (known->owner != join.writer.owner) return wire::ErrorCode::invalid_producer_epoch;
-  const bool added = join.writer.second_version || std::ranges::binary_search(known->groups, join.group);
+  const bool added = join.writer.second_version || includes_sender(known->groups, join);
   return added ? wire::ErrorCode::none : wire::ErrorCode::transaction_abortable;
 }
 
@@ -35,7 +49,7 @@ void Coordinator::join(const Message& message) {
   for (auto at = unconfirmed_.lower_bound({owner.producer, 0});
        at != unconfirmed_.end() && at->first.first == owner.producer; ++at) {
     const End& end = at->second.end;
-    const bool on_its_way = end.owner == owner && std::ranges::binary_search(end.groups, message.group);
+    const bool on_its_way = end.owner == owner && includes_sender(end.groups, message);
     if (on_its_way && options_.injected_bug != InjectedBug::over_instead_of_end)
       return;  // the pending end message serves as the response
   }
@@ -60,10 +74,7 @@ void Coordinator::join(const Message& message) {
 
 void Coordinator::widen(const Record& known, const std::vector<RaftGroupId>& groups) {
   Record next = known;
-  for (const RaftGroupId group : groups) {
-    const auto at = std::ranges::lower_bound(next.groups, group);
-    if (at == next.groups.end() || *at != group) next.groups.insert(at, group);
-  }
+  for (const RaftGroupId group : groups) add_participant(next.groups, group);
   if (next.groups == known.groups) return;
   if (!known.open()) {
     next.started_ms = wall_ms_;
@@ -123,8 +134,12 @@ Message Coordinator::message_of(const Unconfirmed& unconfirmed, RaftGroupId grou
 void Coordinator::confirm(const Message& message) {
   const auto found = unconfirmed_.find({message.writer.owner.producer, message.number});
   if (found == unconfirmed_.end() || !found->second.committed) return;
-  std::erase(found->second.end.groups, message.group);
-  if (!found->second.end.groups.empty()) return;
+  std::vector<RaftGroupId>& waiting = found->second.end.groups;
+  if (std::erase(waiting, message.group) == 0) return;
+  for (const RaftGroupId child : message.relatives) {
+    if (add_participant(waiting, child)) ready_.messages.push_back(message_of(found->second, child));
+  }
+  if (!waiting.empty()) return;
   confirmed_.insert(std::move(found->second.id));
   unconfirmed_.erase(found);
 }

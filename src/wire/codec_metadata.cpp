@@ -7,6 +7,7 @@
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/api/raise_groups.h"
+#include "esc/wire/api/split_raft_group.h"
 #include "esc/wire/api/upgrade.h"
 
 namespace esc::wire {
@@ -25,6 +26,8 @@ ESC_WIRE_INSTANTIATE_CODEC(NodeStatusRequest);
 ESC_WIRE_INSTANTIATE_CODEC(NodeStatusResponse);
 ESC_WIRE_INSTANTIATE_CODEC(MoveReplicasRequest);
 ESC_WIRE_INSTANTIATE_CODEC(MoveReplicasResponse);
+ESC_WIRE_INSTANTIATE_CODEC(SplitRaftGroupRequest);
+ESC_WIRE_INSTANTIATE_CODEC(SplitRaftGroupResponse);
 ESC_WIRE_INSTANTIATE_CODEC(RaiseGroupsRequest);
 ESC_WIRE_INSTANTIATE_CODEC(RaiseGroupsResponse);
 ESC_WIRE_INSTANTIATE_CODEC(UpgradeRequest);

@@ -48,6 +48,7 @@
 #include "esc/wire/api/offset_fetch.h"
 #include "esc/wire/api/offset_for_leader_epoch.h"
 #include "esc/wire/api/raise_groups.h"
+#include "esc/wire/api/split_raft_group.h"
 #include "esc/wire/api/sync_group.h"
 #include "esc/wire/api/txn_offset_commit.h"
 #include "esc/wire/api/update_features.h"
@@ -445,6 +446,7 @@ std::vector<Without> EachApi::of_cluster() {
       plain<wire::DescribeClientsResponse>(wire::DescribeClientsRequest{}, 0));
   add(ApiKey::elect_leaders, alter, plain<wire::ElectLeadersResponse>(elect, 2));
   add(ApiKey::move_replicas, alter, plain<wire::MoveReplicasResponse>(wire::MoveReplicasRequest{}, 0));
+  add(ApiKey::split_raft_group, alter, plain<wire::SplitRaftGroupResponse>(wire::SplitRaftGroupRequest{}, 0));
   add(ApiKey::raise_groups, alter, plain<wire::RaiseGroupsResponse>(wire::RaiseGroupsRequest{}, 0));
   add(ApiKey::update_features, alter, plain<wire::UpdateFeaturesResponse>(wire::UpdateFeaturesRequest{}, 1));
   add(ApiKey::create_acls, alter, [this] { return EachApi::create({}, kStranger); });

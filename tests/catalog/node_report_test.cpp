@@ -18,7 +18,9 @@ NodeReport example_report() {
                    .members = {{.node = NodeId(3), .incarnation = 9, .voter = true}},
                    .in_sync = {NodeId(3)},
                    .catalog_index = Index(12),
-                   .partition_max = PartitionId(8)}},
+                   .partition_max = PartitionId(8),
+                   .parent = RaftGroupId(1),
+                   .origin_settled = true}},
           .catalog_index = Index(13),
           .catalog_term = Term(6)};
 }
@@ -29,7 +31,7 @@ TEST(NodeReport, has_the_documented_bytes) {
             "010000000000000064000000000000003200000000000000000000000000000000000000000000000100000007"
             "010000000200000000000000090000000000000000100000000000000100000002000000050000000000000011"
             "00000000000000010000000300000009000000000000000101000000030000000c00000000000000"
-            "080000000d000000000000000600000000000000");
+            "0800000001000000010d000000000000000600000000000000");
   EXPECT_EQ(decode_node_report(bytes), example_report());
 }
 

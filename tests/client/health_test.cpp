@@ -111,6 +111,15 @@ TEST(Health, of_three_nodes_that_are_well_any_one_may_be_stopped) {
   EXPECT_EQ(health.may_stop, (Numbers{1, 2, 3}));
 }
 
+TEST(Health, a_child_that_is_not_created_yet_is_only_a_note) {
+  Cluster cluster;
+  for (const std::int32_t node : {1, 2, 3})
+    cluster.group(node, 2) = {.group_id = 2, .absent = true, .split_from = 1};
+  const Health health = cluster.evaluate();
+  EXPECT_EQ(text_of(health.unhealthy) + text_of(health.degraded), "");
+  EXPECT_EQ(text_of(health.notes), "Raft group 1 is being split: see esctl cluster placement\n");
+}
+
 TEST(Health, one_node_alone_and_two_are_well_and_none_may_be_stopped) {
   for (const std::int32_t nodes : {1, 2}) {
     const Health health = Cluster(nodes).evaluate();

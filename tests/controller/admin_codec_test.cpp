@@ -13,7 +13,7 @@ namespace {
 using Operation = catalog::ConfigChange::Operation;
 
 // The number of admin request layouts added since feature level 3.
-constexpr std::size_t kOwnLayouts = 6;
+constexpr std::size_t kOwnLayouts = 7;
 
 // The layout that released nodes read and write: docs/formats/peer.md.
 struct Layout {
@@ -141,6 +141,11 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
   ByteWriter of_move(move);
   of_move.number(std::uint8_t{14});
   for (const std::uint32_t number : {2U, 3U, 5U, 4U, 1U}) of_move.number(number);
+  std::vector<std::byte> split;
+  ByteWriter of_split(split);
+  write_fields(of_split, std::uint8_t{15});
+  for (const std::uint32_t number : {1U, 4U, 1U}) of_split.number(number);
+  of_split.text("t");
   std::vector<std::byte> groups;
   ByteWriter of_groups(groups);
   of_groups.number(std::uint8_t{13});
@@ -168,6 +173,7 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
        quota},
       {catalog::EndSession{.user = "u", .session = 7}, logout},
       {catalog::MoveReplicas{.group = RaftGroupId(2), .nodes = {NodeId(5), NodeId(4), NodeId(1)}}, move},
+      {catalog::SplitRaftGroup{RaftGroupId(1), RaftGroupId(4), {"t"}}, split},
       {catalog::ChangeUser{.name = "u", .groups_removed = {"a"}, .groups_added = {"b"}}, groups}};
   ASSERT_EQ(admin_requests.size(), kOwnLayouts + 1) << "ChangeUser has two";
   for (const auto& [asked, bytes] : admin_requests) {

@@ -50,6 +50,12 @@ class Cluster {
   // the leader.
   [[nodiscard]] bool healthy() const;
 
+  // Makes healthy() expect one more Raft group, and returns its id.
+  RaftGroupId expect_child() {
+    ++scenario_.later_groups;
+    return RaftGroupId(scenario_.groups++);
+  }
+
   [[nodiscard]] Nanos now() const { return clock_.now(); }
   void run_for(Nanos duration);
   // Returns the time that has passed. Throws if `condition` is still false after `limit`.

@@ -21,6 +21,9 @@ void Failover::start_nodes(std::uint32_t nodes) {
 }
 
 void ClusterTest::start(const ClusterOptions& options, Configure configure) {
+  producer_.reset();  // a test may start several clusters in turn
+  client_.reset();
+  cluster_.reset();
   cluster_ = std::make_unique<Cluster>(options);
   cluster_->configure = std::move(configure);
   client_ = std::make_unique<KafkaClient>(*cluster_);
@@ -54,17 +57,27 @@ void ClusterTest::TearDown() {
   if (HasFailure()) std::cout << cluster_->log();
 }
 
+const Host* ClusterTest::leader_of(TopicPartition wanted) const {
+  const auto is_wanted = [wanted](const replica::Partition* stored) {
+    return stored->identity().topic == wanted.topic && stored->identity().index == wanted.index;
+  };
+  for (RaftGroupId id(0); id.value() < cluster_->world().scenario.groups; ++id) {
+    const Host* const host = cluster_->leader(id);
+    if (host != nullptr && std::ranges::any_of(host->group(id)->partitions(), is_wanted)) return host;
+  }
+  return nullptr;
+}
+
 void ClusterTest::check_acknowledged_records() {
   producer_->stop();
   KafkaClient reader(*cluster_);
   ASSERT_FALSE(producer_->acknowledgements().empty());
   std::vector<std::int64_t> ends(group_.value() + 1);
-  for (RaftGroupId id(0); id <= group_; ++id) {
-    const TopicPartition read = partition_in(id);
+  for (TopicPartition read; std::cmp_less(read.index, ends.size()); ++read.index) {
     std::int64_t& end = ends[static_cast<std::size_t>(read.index)];
-    cluster_->run_until("the Raft group has a leader", [&] { return cluster_->leader(id) != nullptr; });
+    cluster_->run_until("the partition has a leader", [&] { return leader_of(read) != nullptr; });
     for (bool more = true; more;) {
-      const Response response = reader.await(reader.fetch(*cluster_->leader(id), read, end));
+      const Response response = reader.await(reader.fetch(*leader_of(read), read, end));
       ASSERT_EQ(response.outcome, kSuccess);
       more = response.offset > end;
       end = response.offset;

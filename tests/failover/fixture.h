@@ -63,8 +63,11 @@ class ClusterTest : public testing::Test {
   // For a test whose Raft group cannot serve at its end.
   void omit_final_read() { final_read_ = false; }
 
- private:
   void check_acknowledged_records();
+
+ private:
+  // Returns null unless the Raft group that has the partition has a leader.
+  [[nodiscard]] const Host* leader_of(TopicPartition wanted) const;
 
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<KafkaClient> client_;

@@ -10,6 +10,7 @@
 #include "esc/wire/api/metadata.h"
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/produce.h"
+#include "esc/wire/api/split_raft_group.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::failover {
@@ -174,6 +175,15 @@ Request KafkaClient::move(const Host& node, RaftGroupId group, const std::vector
                                           .nodes = nodes};
   return send<wire::MoveReplicasResponse>(node, message, 0,
                                           [](const auto& reply, Response&) { return reply.error_code; });
+}
+
+Request KafkaClient::split(const Host& node, RaftGroupId parent, RaftGroupId child) {
+  const std::array<wire::String, 1> topics{escsim::kTopic};
+  const wire::SplitRaftGroupRequest message{.parent = static_cast<std::int32_t>(parent.value()),
+                                            .child = static_cast<std::int32_t>(child.value()),
+                                            .topics = topics};
+  return send<wire::SplitRaftGroupResponse>(node, message, 0,
+                                            [](const auto& reply, Response&) { return reply.error_code; });
 }
 
 Response KafkaClient::await(const Request& request) {

@@ -77,6 +77,8 @@ class KafkaClient {
   Request remove_node(const Host& controller, const Host& removed);
   Request add_node(const Host& controller, const Host& added);
   Request move(const Host& node, RaftGroupId group, const std::vector<std::int32_t>& nodes);
+  // Passes the partitions of escsim::kTopic from `parent` to the new Raft group `child`.
+  Request split(const Host& node, RaftGroupId parent, RaftGroupId child);
   // Runs the cluster until the request has its outcome.
   Response await(const Request& request);
 

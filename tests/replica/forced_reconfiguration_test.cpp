@@ -2,6 +2,7 @@
 #include "esc/replica/forced_reconfiguration.h"
 
 #include "cluster_world.h"
+#include "esc/replica/absent_replica.h"
 
 namespace esc::replica::test {
 namespace {
@@ -126,6 +127,21 @@ TEST(ForcedSeat, a_group_that_came_later_and_has_not_begun_has_none) {
   EXPECT_TRUE(report->blank);
   EXPECT_TRUE(request_reconfiguration(files, place).has_value());
   EXPECT_FALSE(reconfiguration_is_requested(files, place.data_directory));
+}
+
+TEST(ForcedSeat, an_awaited_child_is_skipped_unless_it_is_to_start_empty) {
+  ForcedWorld world(false);
+  ReplicaLocation place = world.place(1);
+  sim::SimFiles files(world.node(1).fs);
+  ASSERT_TRUE(files.make_directories(place.data_directory).has_value());
+  ASSERT_TRUE(begin_awaiting(files, place.data_directory).has_value());
+  ASSERT_TRUE(request_reconfiguration(files, place).has_value());
+  EXPECT_TRUE(inspect_reconfiguration(files, place)->awaited);
+  place.starts_empty = true;
+  ASSERT_TRUE(request_reconfiguration(files, place).has_value());
+  EXPECT_EQ(is_absent(files, place.data_directory), false);
+  world.boot(1);
+  EXPECT_TRUE(world.run_until([&] { return world.node(1).group->leading(); }));
 }
 
 }  // namespace

@@ -108,6 +108,8 @@ TEST_F(PartitionSetTest, a_start_removes_files_of_partitions_that_are_not_here) 
   static_cast<void>(set_.create(identity(1)));
   static_cast<void>(set_.create(identity(2)));
   set_.remove(PartitionId(2), Index(5));
+  set_.remove_unclaimed_files({PartitionId(3)});
+  EXPECT_EQ(files_of(PartitionId(3)).size(), 1u);  // belongs to the child of a split
   set_.remove_unclaimed_files();
   EXPECT_EQ(files_of(PartitionId(1)).size(), 1u);
   EXPECT_EQ(files_of(PartitionId(2)).size(), 1u);  // waits for its burial

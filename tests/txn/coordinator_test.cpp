@@ -128,6 +128,36 @@ TEST_F(Coordinating, a_decision_is_told_when_it_is_committed_and_until_it_is_con
   EXPECT_TRUE(messages.empty()) << "the log says that it is confirmed";
 }
 
+TEST_F(Coordinating, a_decision_also_goes_to_the_child_that_a_confirmation_names) {
+  constexpr RaftGroupId kChild{5};
+  const Owner owner = call(init()).owner;
+  (void)join(owner);
+  messages.clear();
+  (void)call(end(owner, Verdict::commit));
+  messages.at(0).relatives = {kChild};
+  confirm_ends();
+  take();
+  ASSERT_EQ(messages.size(), 1U);
+  EXPECT_EQ(messages[0].group, kChild);
+  EXPECT_EQ(messages[0].verdict, Verdict::commit);
+  EXPECT_EQ(state(), "PrepareCommit");
+  confirm_ends();
+  EXPECT_EQ(state(), "CompleteCommit");
+}
+
+TEST_F(Coordinating, a_child_may_join_if_the_producer_has_added_its_ancestor) {
+  const Owner owner = call(init()).owner;
+  (void)call(add(owner));
+  EXPECT_EQ(join(owner, false, RaftGroupId(5))->kind, Kind::over);
+  coordinator->receive({.kind = Kind::join,
+                        .group = RaftGroupId(6),
+                        .writer = {owner, hash_of("id"), false},
+                        .relatives = {kOther, RaftGroupId(5)}});
+  commit();
+  EXPECT_EQ(messages.back().kind, Kind::joined);
+  EXPECT_EQ(messages.back().group, RaftGroupId(6));
+}
+
 TEST_F(Coordinating, its_own_group_may_take_the_end_right_behind_the_decision) {
   const Owner owner = call(init()).owner;
   (void)join(owner, true, kHome);

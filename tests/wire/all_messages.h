@@ -62,6 +62,7 @@
 #include "esc/wire/api/raise_groups.h"
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
+#include "esc/wire/api/split_raft_group.h"
 #include "esc/wire/api/sync_group.h"
 #include "esc/wire/api/txn_offset_commit.h"
 #include "esc/wire/api/update_features.h"
@@ -116,12 +117,13 @@ void for_each_message(Visit&& visit) {
 template <class Visit>
 void for_each_own_message(Visit&& visit) {
   auto all = [&]<class... Message>() { (visit.template operator()<Message>(), ...); };
-  all.template operator()<AlterNodesRequest, AlterNodesResponse, AlterUserRequest, AlterUserResponse,
-                          DescribeClientsRequest, DescribeClientsResponse, DescribeNodesRequest,
-                          DescribeNodesResponse, DescribeRefusalsRequest, DescribeRefusalsResponse,
-                          DescribeUsersRequest, DescribeUsersResponse, GroupLagRequest, GroupLagResponse,
-                          NodeStatusRequest, NodeStatusResponse, RaiseGroupsRequest, RaiseGroupsResponse,
-                          MoveReplicasRequest, MoveReplicasResponse, UpgradeRequest, UpgradeResponse>();
+  all.template
+  operator()<AlterNodesRequest, AlterNodesResponse, AlterUserRequest, AlterUserResponse,
+             DescribeClientsRequest, DescribeClientsResponse, DescribeNodesRequest, DescribeNodesResponse,
+             DescribeRefusalsRequest, DescribeRefusalsResponse, DescribeUsersRequest, DescribeUsersResponse,
+             GroupLagRequest, GroupLagResponse, NodeStatusRequest, NodeStatusResponse, RaiseGroupsRequest,
+             RaiseGroupsResponse, MoveReplicasRequest, MoveReplicasResponse, SplitRaftGroupRequest,
+             SplitRaftGroupResponse, UpgradeRequest, UpgradeResponse>();
 }
 
 }  // namespace esc::wire::test

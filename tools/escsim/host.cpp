@@ -284,7 +284,7 @@ void Host::after_step(std::uint32_t core) {
 
 void Host::exit_process(const std::string& why) {
   static_cast<void>(control_->prepare_restart());  // after a failure, the next boot requests it again
-  const bool follows_cluster = why.ends_with("to open all of them") || why.ends_with("its cluster metadata");
+  const bool follows_cluster = why.ends_with("to open all of them");
   if (control_->restarts.load() && !follows_cluster && !rotten() && excused_.empty())
     world_.model.fail(fmt::format("{} reports damage, but none was injected: {}", name_, why));
   if (why.find("start the newer release") != std::string::npos)
@@ -524,14 +524,17 @@ void Host::observe_group(replica::RaftGroup& group) {
   observe_log(group);
   const Index commit = group.commit_index();
   const raft::Configuration before = std::exchange(seen.members, core.configuration());
+  const Index known = std::exchange(seen.core_commit, core.commit_index());
   if (commit == seen.commit) return;
   // Raft 5.4.2: what a leader commits by counting is of its own term.
-  if (led_before && core.log().term_at(commit) != core.term()) {
+  // A split defers entries, which the replica may apply only after it has become the leader.
+  const bool has_counted = led_before && commit == core.commit_index() && commit > known;
+  if (has_counted && core.log().term_at(commit) != core.term()) {
     world_.model.fail(fmt::format(
         "{}: Raft group {}: the leader of term {} has committed entry {} of term {}", name_,
         group.id().value(), core.term().value(), commit.value(), core.log().term_at(commit).value()));
   }
-  if (led_before) world_.model.counted(group.id(), commit, core.term(), node(), seen.members, before);
+  if (has_counted) world_.model.counted(group.id(), commit, core.term(), node(), seen.members, before);
   if (commit < seen.commit)
     world_.model.fail(
         fmt::format("{}: the commit index of Raft group {} went back", name_, group.id().value()));

@@ -262,6 +262,7 @@ class Host {
   std::vector<bool> finished_;
   struct Seen {
     Index commit;
+    Index core_commit;
     bool leading = false;
     NodeId leader;
     Term term;

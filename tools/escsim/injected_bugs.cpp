@@ -233,6 +233,15 @@ constexpr InjectedBug of_moves(std::string_view name, std::string_view what, std
           .surround = surround};
 }
 
+template <auto kInjectedBug>
+constexpr InjectedBug of_splits(std::string_view name, std::string_view what, std::uint32_t seeds,
+                                std::string_view sign = {}) {
+  InjectedBug injected_bug = of_moves<kInjectedBug>(name, what, seeds, sign);
+  injected_bug.transactions = true;
+  injected_bug.age = Age::splits;
+  return injected_bug;
+}
+
 constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
     {"vote_before_durable", "a vote is sent before it is on disk", 600,
      [](shard::ShardOptions& options) {
@@ -707,6 +716,19 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
     of_moves<broker::InjectedBug::catalog_command_skipped>(
         "catalog_command_skipped", "a node omits a command when it sends its catalog", 60,
         "a different catalog", move_with_outdated_catalogs),
+    of_splits<replica::InjectedBug::appends_after_split>(
+        "appends_after_split", "a leader appends to the child's partitions after the split", 60),
+    of_splits<replica::InjectedBug::checkpoint_before_child>(
+        "checkpoint_before_child", "the parent replaces its checkpoint before the child exists", 200,
+        "different partitions"),
+    of_splits<replica::InjectedBug::start_removes_child>(
+        "start_removes_child", "a start removes the files of a pending child", 400, "is missing"),
+    of_splits<replica::InjectedBug::branches_not_inherited>(
+        "branches_not_inherited", "the child starts without the open transactions", 200),
+    of_splits<replica::InjectedBug::confirm_omits_child>(
+        "confirm_omits_child", "the parent confirms a decision without naming its child", 200),
+    of_splits<replica::InjectedBug::join_omits_ancestors>(
+        "join_omits_ancestors", "the child registers a branch without naming its ancestors", 200),
 });
 
 }  // namespace

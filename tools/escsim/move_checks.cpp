@@ -32,6 +32,8 @@ std::string unfinished_move(const std::vector<std::unique_ptr<Host>>& hosts, Raf
     };
     if (host->placement(id) != hosts.front()->placement(id)) return problem("has another placement");
     if (host->placement(id).moving()) return problem("is still moving");
+    if (host->running() && host->shards().front()->broker().context().cluster().catalog().is_new_child(id))
+      return problem("is still splitting");
     const std::string directory = directory_of(host->number()) + "/" + replica::group_directory(id);
     std::vector<io::DirectoryEntry> entries;
     if (!host->is_placed(id) && host->files().list(directory, entries) == 0)

@@ -1,15 +1,21 @@
 #include "raft_group_adder.h"
 
 #include "esc/wire/api/raise_groups.h"
+#include "esc/wire/api/split_raft_group.h"
 #include "esc/wire/api/upgrade.h"
 
 namespace esc::escsim {
 
 Nanos RaftGroupAdder::work(Nanos now) {
-  if (asking_ || done_) return INT64_MAX;
+  if (asking_ || quiet()) return INT64_MAX;
   if (next_ == 0) next_ = now + prng_.between(1, world_.scenario.chaos_time / 2);
   if (now < next_) return next_;
   asking_ = true;
+  world_.scenario.splits ? split() : raise_count();
+  return now + 50 * kMillisecond;
+}
+
+void RaftGroupAdder::raise_count() {
   const wire::RaiseGroupsRequest request{.groups = static_cast<std::int32_t>(world_.scenario.groups)};
   any_link()->call(request, 0, kCallTimeout, [this](const ByteView* body) {
     asking_ = false;
@@ -18,10 +24,30 @@ Nanos RaftGroupAdder::work(Nanos now) {
     const Reply<wire::RaiseGroupsResponse> answer(*body, 0);
     if (!answer) return world_.model.fail(name_ + ": malformed response");
     world_.trace.event(name_, "adds Raft groups: {}", wire::to_string(answer->error_code));
-    done_ = answer->error_code == wire::ErrorCode::none;
+    if (answer->error_code == wire::ErrorCode::none) added_ = world_.scenario.later_groups;
     if (answer->error_code == wire::ErrorCode::invalid_request) finalize();
   });
-  return now + 50 * kMillisecond;
+}
+
+void RaftGroupAdder::split() {
+  const Scenario& s = world_.scenario;
+  const std::uint32_t child = s.groups - s.later_groups + added_;
+  const wire::SplitRaftGroupRequest request{.parent = static_cast<std::int32_t>(prng_.below(child)),
+                                            .child = static_cast<std::int32_t>(child)};
+  any_link()->call(request, 0, kCallTimeout, [this, parent = request.parent](const ByteView* body) {
+    asking_ = false;
+    next_ = loop_->now() + 20 * kMillisecond;
+    if (body == nullptr) return;
+    const Reply<wire::SplitRaftGroupResponse> answer(*body, 0);
+    if (!answer) return world_.model.fail(name_ + ": malformed response");
+    const wire::ErrorCode code = answer->error_code;
+    world_.trace.event(name_, "splits Raft group {}: {} {}", parent, wire::to_string(code),
+                       answer->error_message);
+    if (code == wire::ErrorCode::policy_violation) finalize();
+    if (code != wire::ErrorCode::none && code != wire::ErrorCode::duplicate_resource) return;
+    ++added_;
+    next_ += prng_.between(0, world_.scenario.chaos_time / 3);
+  });
 }
 
 // A new cluster that crashes in its first moments may stay at feature level 1.

@@ -1,4 +1,5 @@
-// A simulated operator that runs `esctl cluster raft-groups` at a random time, until the request succeeds.
+// A simulated operator that runs `esctl cluster raft-groups` or `esctl cluster split` at random times, until
+// the cluster has all Raft groups of the scenario.
 #pragma once
 
 #include "client.h"
@@ -8,14 +9,16 @@ namespace esc::escsim {
 class RaftGroupAdder final : public Client {
  public:
   using Client::Client;
-  [[nodiscard]] bool quiet() const override { return done_; }
+  [[nodiscard]] bool quiet() const override { return added_ == world_.scenario.later_groups; }
 
  private:
   Nanos work(Nanos now) override;
+  void raise_count();
+  void split();
   void finalize();
 
   bool asking_ = false;
-  bool done_ = false;
+  std::uint32_t added_ = 0;
   Nanos next_ = 0;
 };
 

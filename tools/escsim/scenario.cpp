@@ -221,6 +221,26 @@ Scenario with_moves(std::uint64_t seed, std::uint32_t nodes) {
   return s;
 }
 
+Scenario with_splits(std::uint64_t seed, std::uint32_t nodes) {
+  Prng prng = Prng(seed).fork(75);
+  Scenario s =
+      prng.chance(1, 2) ? with_moves(seed, nodes) : make_scenario(seed, nodes == 0 ? 3 : nodes, Age::newest);
+  const std::uint32_t first = s.groups - s.later_groups;
+  s.frame_arena_bytes /= s.groups;
+  s.later_groups = static_cast<std::uint32_t>(prng.between(1, 3));
+  s.groups = first + s.later_groups;
+  s.frame_arena_bytes *= s.groups;
+  s.splits = true;
+  // A split waits for a move while the clients still write, so the new replica must be able to catch up.
+  if (s.move_every > 0) s.retain_bytes = std::max<std::uint64_t>(s.retain_bytes, 512 * kKiB);
+  s.automatic_group_count = false;
+  s.grows_after = 0;
+  s.partitions = std::max(s.partitions, 4);
+  s.chaos_time = std::max(s.chaos_time, 3 * kSecond);
+  if (prng.chance(1, 2)) add_transactions(s, seed);
+  return s;
+}
+
 // A third of the seeds have a consumer group, so that the others stay as dense as they were.
 std::uint32_t choose_members(Prng prng) {
   return prng.chance(1, 3) ? static_cast<std::uint32_t>(prng.between(2, 4)) : 0;
@@ -268,6 +288,7 @@ void choose_data_path(Scenario& s, const Prng& prng) {
 Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if (age == Age::datagram_paths) return with_datagram_paths(seed, nodes);
   if (age == Age::moves) return with_moves(seed, nodes);
+  if (age == Age::splits) return with_splits(seed, nodes);
   const bool plain = age == Age::plain;
   const bool sound = age == Age::sound;
   Prng prng = Prng(seed).fork(1);
@@ -291,8 +312,7 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   s.fuse_every = maybe_every(prng, kSecond, 4 * kSecond);
   s.chaos_time = prng.between(1500, 5000) * kMillisecond;
   // Now and then more than a minority: nothing is acknowledged then, and nothing may be lost.
-  s.down_max = prng.chance(1, 4) ? s.nodes : (s.nodes - 1) / 2;
-  if (s.nodes == 1) s.down_max = 1;
+  s.down_max = prng.chance(1, 4) || s.nodes == 1 ? s.nodes : (s.nodes - 1) / 2;
   if (!plain) choose_ambush(s, Prng(seed).fork(7));
   if (!plain) choose_replacements(s, Prng(seed).fork(11));
   if (!plain) s.group_members = choose_members(Prng(seed).fork(8));
@@ -373,7 +393,8 @@ std::string Scenario::describe() const {
       "rot={} wall={} fuse={} replace={} down_max={} ambush=1/{}:{}ms operator={} renew={} topics={} "
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
-      "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={} move={}ms{}",
+      "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={} move={}ms "
+      "splits={}{}",
       nodes, cores, groups, later_groups, partitions, producers, idempotent_producers, event_producers,
       group_members, lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay),
       segment_bytes, ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after),
@@ -385,7 +406,7 @@ std::string Scenario::describe() const {
       topic_changes, rule_changes, ms(unreadable_every), wide_requests, ms(grows_after), ms(forced_after),
       upgrades, forgets, days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after),
       append_time, ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
-      output_compacted, fetch_sessions, racks, ms(move_every),
+      output_compacted, fetch_sessions, racks, ms(move_every), splits,
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

@@ -19,6 +19,7 @@ struct Scenario {
   std::uint32_t cores = 1;  // of each node
   std::uint32_t groups = 1;
   std::uint32_t later_groups = 0;      // how many of them are added after the bootstrap
+  bool splits = false;                 // splits add those Raft groups
   bool automatic_group_count = false;  // the new cluster adds them without an operator
   std::int32_t partitions = 2;
   std::uint32_t producers = 2;
@@ -139,6 +140,7 @@ enum class Age : std::uint8_t {
   secured,         // with changing users and ACLs; uses separate seeds
   datagram_paths,  // the newest, with the datagram path between nodes
   moves,           // the newest, with five nodes between which Raft groups move
+  splits,          // the newest, with splits of Raft groups, and in half of the seeds with moves
 };
 
 // Those that a flag, or a word in a list of seeds, asks for.
@@ -178,6 +180,7 @@ inline constexpr std::array kAges = {
     AgeName{Age::datagram_paths, "lanes",
             "Enable the datagram path, and drop, duplicate, damage and reorder datagrams"},
     AgeName{Age::moves, "moves", "Move Raft groups between five nodes"},
+    AgeName{Age::splits, "splits", "Split Raft groups, and in half of the seeds move them too"},
 };
 
 // The same seed always gives the same scenario. `nodes` 0: the seed decides.

@@ -120,6 +120,28 @@ void add_cluster_move(CLI::App& parent, const Options& options, Command& chosen)
   });
 }
 
+void add_cluster_split(CLI::App& parent, const Options& options, Command& chosen) {
+  auto* app = parent.add_subcommand("split", "Pass partitions of a Raft group to a new Raft group.");
+  auto split = std::make_shared<SplitOptions>();
+  app->add_option("RAFT-GROUP", split->group, "Raft group to split")
+      ->required()
+      ->check(CLI::Range(0, 1'000'000));
+  app->add_option("--topic", split->topics, "Pass these topics instead of half of each topic")
+      ->delimiter(',');
+  app->add_flag("--no-wait", split->no_wait, "Return as soon as the split has started");
+  app->footer(
+      "\n"
+      "The new Raft group starts on the same nodes, and no records are copied. Clients keep working,\n"
+      "also in open transactions. A split cannot be canceled or undone.\n"
+      "The exit code is 5 if the split does not finish within --timeout. The split then continues.\n\n"
+      "EXAMPLES\n"
+      "  esctl cluster split 1\n"
+      "  esctl cluster split 1 --topic orders");
+  app->callback([&options, &chosen, split] {
+    chosen = [&options, split] { return plain(cluster_split(options, *split)); };
+  });
+}
+
 }  // namespace
 
 void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
@@ -136,9 +158,10 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
           "The cluster does this automatically a few seconds after a node has caught up.\n"
           "The exit code is 5 if a preferred leader cannot be elected yet.")
       ->callback([&options, &chosen] { chosen = [&options] { return plain(cluster_balance(options)); }; });
-  app->add_subcommand("placement", "Show the nodes of each Raft group, and the progress of moves.")
+  app->add_subcommand("placement", "Show the nodes of each Raft group, and the progress of moves and splits.")
       ->callback([&options, &chosen] { chosen = [&options] { return plain(cluster_placement(options)); }; });
   add_cluster_move(*app, options, chosen);
+  add_cluster_split(*app, options, chosen);
   auto* groups = app->add_subcommand("raft-groups", "Show or increase the number of Raft groups.");
   groups->alias("groups");
   auto number = std::make_shared<std::int32_t>(0);

@@ -1,4 +1,4 @@
-// cluster placement, cluster move: the nodes that have the replicas of each Raft group.
+// cluster placement, move and split: the nodes that have the replicas of each Raft group.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -12,6 +12,7 @@
 #include "commands.h"
 #include "esc/base/moment.h"
 #include "esc/wire/api/move_replicas.h"
+#include "esc/wire/api/split_raft_group.h"
 #include "json.h"
 #include "node_status.h"
 #include "outcome.h"
@@ -28,7 +29,8 @@ struct GroupPlacement {
   std::size_t cluster_nodes = 0;
   NodeIds nodes{};  // all nodes of the cluster if `on_all_nodes`
   bool on_all_nodes = true;
-  NodeIds former{};  // empty unless the Raft group is moving
+  NodeIds former{};              // empty unless the Raft group is moving
+  std::int32_t split_from = -1;  // the parent, until the split has finished
   std::int32_t leader = -1;
   NodeIds voters{};
   std::int64_t partitions = -1;
@@ -46,11 +48,18 @@ const GroupReport* newest_placement(const ClusterReport& report, std::size_t gro
   return any == report.nodes.end() ? nullptr : &any->groups[group];
 }
 
+// Also counts a child that its split has yet to create.
+std::size_t placed_groups(const ClusterReport& report) {
+  const GroupReport* const next = newest_placement(report, report.groups());
+  return report.groups() + (next != nullptr && next->split_from >= 0 ? 1 : 0);
+}
+
 GroupPlacement placement_of(const ClusterReport& report, std::size_t group) {
   GroupPlacement placement{.group = group, .cluster_nodes = report.nodes.size()};
   if (const GroupReport* const known = newest_placement(report, group)) {
     placement.nodes = known->placed_nodes;
     placement.former = known->former_nodes;
+    placement.split_from = known->split_from;
     placement.partitions = known->topic_partitions;
   }
   placement.on_all_nodes = placement.nodes.empty();
@@ -79,6 +88,8 @@ std::string ids_text(const NodeIds& nodes) {
 std::string progress_text(const GroupPlacement& placement) {
   std::vector<std::string> parts;
   if (!placement.former.empty()) parts.push_back("moving from " + ids_text(placement.former));
+  if (placement.split_from >= 0)
+    parts.push_back(fmt::format("splitting from Raft group {}", placement.split_from));
   if (placement.leader < 0) parts.emplace_back("no leader");
   for (const auto& [node, bytes] : placement.copies) {
     parts.push_back(bytes < 0 ? fmt::format("node {} is unreachable", node)
@@ -96,13 +107,14 @@ Json placement_json(const GroupPlacement& placement) {
   json.set("on_all_nodes", placement.on_all_nodes).set("leader", json_or_null(placement.leader));
   json.set("voters", json_numbers(placement.voters)).set("partitions", json_or_null(placement.partitions));
   json.set("bytes", json_or_null(placement.bytes)).set("moving", !placement.former.empty());
+  json.set("splitting_from", json_or_null(placement.split_from));
   return json.set("former_nodes", json_numbers(placement.former)).set("copies", std::move(copies));
 }
 
 Result<GroupPlacement> look_up_placement(const Options& options, std::int32_t group) {
   const auto report = report_cluster(options.addresses(), options.deadline());
   if (!report) return std::unexpected(report.error());
-  if (std::cmp_greater_equal(group, report->groups()))
+  if (std::cmp_greater_equal(group, placed_groups(*report)))
     return fail(Errc::not_found,
                 fmt::format("there is no Raft group {}. To see all, run esctl cluster placement", group));
   return placement_of(*report, static_cast<std::size_t>(group));
@@ -155,6 +167,44 @@ Result<GroupPlacement> await_move(const Options& options, std::int32_t group, co
   }
 }
 
+// Returns the id of the child.
+Result<std::int32_t> request_split(const Options& options, const SplitOptions& split) {
+  const auto report = report_cluster(options.addresses(), options.deadline());
+  if (!report) return std::unexpected(report.error());
+  auto client = connect_controller(options.addresses(), options.deadline());
+  if (!client) return std::unexpected(client.error());
+  const std::vector<wire::String> topics(split.topics.begin(), split.topics.end());
+  const wire::SplitRaftGroupRequest request{
+      .parent = split.group, .child = static_cast<std::int32_t>(placed_groups(*report)), .topics = topics};
+  // The controller learns from reports that the replicas are in sync, so it lags after a move or an election.
+  constexpr int kSplitAttempts = 20;
+  for (int attempt = 1;; ++attempt, std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+    const auto reply = client->call<wire::SplitRaftGroupResponse>(request);
+    if (!reply) return std::unexpected(reply.error());
+    const wire::ErrorCode code = reply->message.error_code;
+    if (code == wire::ErrorCode::none) return request.child;
+    if (code != wire::ErrorCode::not_enough_replicas || attempt == kSplitAttempts)
+      return std::unexpected(server_error(fmt::format("cannot split Raft group {}", split.group), code,
+                                          reply->message.error_message));
+  }
+}
+
+Result<GroupPlacement> await_split(const Options& options, std::int32_t child, bool until_finished) {
+  const Deadline deadline = options.deadline();
+  for (GroupPlacement last;; std::this_thread::sleep_for(std::chrono::milliseconds(50))) {
+    if (auto now = look_up_placement(options, child)) {
+      if (!until_finished || (now->split_from < 0 && now->leader >= 0)) return now;
+      last = std::move(*now);
+    }
+    if (std::chrono::steady_clock::now() < deadline) continue;
+    return fail(
+        Errc::timeout,
+        fmt::format("the split has not finished yet (Raft group {}: {}). It continues in the background. "
+                    "To follow it, run esctl cluster placement",
+                    child, progress_text(last)));
+  }
+}
+
 }  // namespace
 
 Status cluster_placement(const Options& options) {
@@ -168,16 +218,16 @@ Status cluster_placement(const Options& options) {
                {"SIZE", right},
                {"STATE", left}});
   Json groups = Json::array();
-  for (std::size_t group = 0; group < report->groups(); ++group) {
+  for (std::size_t group = 0; group < placed_groups(*report); ++group) {
     const GroupPlacement each = placement_of(*report, group);
     groups.push(placement_json(each));
     table.add({std::to_string(group), each.on_all_nodes ? "all" : ids_text(each.nodes),
                each.leader < 0 ? "none" : std::to_string(each.leader),
                each.partitions < 0 ? "" : std::to_string(each.partitions), size_text(each.bytes),
                progress_text(each)},
-              each.leader < 0       ? Tone::bad
-              : each.former.empty() ? Tone::plain
-                                    : Tone::doubtful);
+              each.leader < 0                              ? Tone::bad
+              : each.former.empty() && each.split_from < 0 ? Tone::plain
+                                                           : Tone::doubtful);
   }
   if (options.output == Output::json)
     fmt::print("{}\n", Json::object().set("groups", std::move(groups)).text());
@@ -200,6 +250,22 @@ Status cluster_move(const Options& options, const MoveOptions& move) {
   } else {
     fmt::print("Raft group {} is {} {}.\n", move.group, after->former.empty() ? "on" : "moving to",
                after->on_all_nodes ? "all nodes" : "nodes " + ids_text(after->nodes));
+  }
+  return {};
+}
+
+Status cluster_split(const Options& options, const SplitOptions& split) {
+  const auto child = request_split(options, split);
+  if (!child) return std::unexpected(child.error());
+  const auto after = await_split(options, *child, !split.no_wait);
+  if (!after) return std::unexpected(after.error());
+  if (options.output == Output::json) {
+    fmt::print("{}\n", placement_json(*after).text());
+  } else if (after->split_from >= 0) {
+    fmt::print("Raft group {} is splitting from Raft group {}.\n", *child, split.group);
+  } else {
+    fmt::print("Raft group {} has taken {} {} from Raft group {}.\n", *child, after->partitions,
+               after->partitions == 1 ? "partition" : "partitions", split.group);
   }
   return {};
 }

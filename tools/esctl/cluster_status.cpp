@@ -83,7 +83,9 @@ std::vector<Lag> lags_of(const ClusterReport& report, std::size_t group) {
 std::string election_reason(const ClusterReport& report, std::size_t group, const NodeReport& leader) {
   const GroupReport& lead = leader.groups[group];
   const std::int32_t before = lead.previous_leader;
-  if (before < 0) return leader.uptime_ms - lead.elected_ms < 5000 ? "cluster startup" : "node startup";
+  if (before < 0 && leader.uptime_ms - lead.elected_ms < 5000) return "cluster startup";
+  constexpr std::int64_t kChildTermMin = 1 << 16;  // a split raises the child's term by this much
+  if (before < 0) return lead.term > kChildTermMin ? "split" : "node startup";
   if (before == leader.id) return "re-elected after losing its quorum";
   const NodeReport* old = find_node(report, before);
   if (old == nullptr || !old->answered()) return fmt::format("node {} is unreachable", before);

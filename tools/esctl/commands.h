@@ -58,6 +58,11 @@ struct MoveOptions {
   bool confirmed = false;           // do not ask before reducing the number of replicas
   bool no_wait = false;
 };
+struct SplitOptions {
+  std::int32_t group = 0;
+  std::vector<std::string> topics;  // the topics to pass; empty selects half of each topic
+  bool no_wait = false;
+};
 struct TopicAlterOptions {
   std::string name;
   std::int32_t partitions = 0;       // the new partition count, or 0 to keep it
@@ -246,6 +251,7 @@ struct SlowHistoryOptions {
 [[nodiscard]] Status cluster_placement(const Options& options);
 // Moves a Raft group and waits until the move has ended. After Errc::timeout, the move continues.
 [[nodiscard]] Status cluster_move(const Options& options, const MoveOptions& move);
+[[nodiscard]] Status cluster_split(const Options& options, const SplitOptions& split);
 [[nodiscard]] Status cluster_upgrade(const Options& options, bool finalizes);
 [[nodiscard]] Status node_list(const Options& options);
 // Adds a node and waits until it is a voter in its Raft groups. After Errc::timeout, the cluster continues to

@@ -46,6 +46,7 @@ struct GroupReport {
   std::vector<std::int32_t> former_nodes;  // empty unless the Raft group is moving
   std::int64_t stored_bytes = -1;
   std::int32_t topic_partitions = -1;
+  std::int32_t split_from = -1;  // the parent during a split
 
   [[nodiscard]] bool is_placed_on(std::int32_t node) const {
     return placed_nodes.empty() || std::ranges::count(placed_nodes, node) > 0;

@@ -42,6 +42,7 @@ const char* kind_name(logfmt::EntryKind kind) {
     case logfmt::EntryKind::level: return "level";
     case logfmt::EntryKind::branch: return "share";
     case logfmt::EntryKind::transactional_id: return "transactional_id";
+    case logfmt::EntryKind::split: return "split";
   }
   return "unknown";
 }

@@ -64,6 +64,7 @@ class ClusterView {
     catalog::CatalogChange change = catalog_.apply(index, command);
     if (change.nodes) take_nodes();
     if (change.replicas) place_replicas();
+    if (change.reassigned) refresh();
     remember_changes(change, index);
     // Changing a user does not change its ACLs, so they need not be indexed again.
     if (!change.users) changed_principals_.merge(change.principals);
@@ -73,6 +74,7 @@ class ClusterView {
     ++topics_version_;
     if (change.removed) {
       views_.erase(change.topic);
+      routed_topics_.erase(change.topic);
       names_.erase(flight::hash_topic(change.topic));
     } else {
       view_topic(*catalog_.find(std::string_view(change.topic)));
@@ -81,7 +83,6 @@ class ClusterView {
   }
   [[nodiscard]] Status load(ByteView state) {
     Status status = catalog_.load(state);
-    ++topics_version_;
     ++quotas_version_;
     refresh();
     take_nodes();
@@ -93,6 +94,10 @@ class ClusterView {
     authorization_changed_at_ = all_changed_at_ = catalog_.applied();
     return status;
   }
+
+  // Lets the topic views assign the partitions of a split to its child once that has had a leader. The
+  // catalog follows only when the split finishes, so the partitions would otherwise depend on Raft group 0.
+  void route_split();
 
   [[nodiscard]] const TopicView* find(std::string_view name) const {
     const auto found = views_.find(name);
@@ -235,7 +240,9 @@ class ClusterView {
   }
   void place_replicas();
   void refresh() {
+    ++topics_version_;
     views_.clear();
+    routed_topics_.clear();
     names_.clear();
     for (const auto& [name, topic] : catalog_.topics()) view_topic(topic);
   }
@@ -248,6 +255,8 @@ class ClusterView {
   std::map<std::string, TopicView, std::less<>> views_;
   std::map<flight::TopicHash, std::string_view> names_;  // points to the keys of `views_`
   std::uint64_t topics_version_ = 1;
+  RaftGroupId routed_child_;                                          // see route_split()
+  std::map<std::string, catalog::Topic, std::less<>> routed_topics_;  // replace those of the catalog
   TopicCount topic_count_;
   auth::Authorizer authorization_;
   // Principals whose ACLs are stale in `authorization_`.

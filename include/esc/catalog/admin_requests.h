@@ -90,6 +90,17 @@ struct MoveReplicas {
   static void describe(auto& fields, auto& self) { fields(self.group, self.nodes); }
 };
 
+// Passes partitions of a Raft group to a new one. Needs feature level 4.
+struct SplitRaftGroup {
+  static constexpr bool kRepeatable = true;
+  RaftGroupId parent{};
+  RaftGroupId child{};                // the number of Raft groups that the sender knows
+  std::vector<std::string> topics{};  // the topics to pass; empty selects half of each topic
+
+  bool operator==(const SplitRaftGroup&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.parent, self.child, self.topics); }
+};
+
 // The new value of a user's flag. `as_it_is` keeps the current value, which is `no` for a new user.
 enum class FlagChange : std::int8_t { as_it_is = -1, no = 0, yes = 1 };
 
@@ -174,7 +185,7 @@ struct AdminOutcome {
 struct CatalogRequest {
   using Asked = std::variant<CreateTopic, DeleteTopic, AddPartitions, ConfigureTopic, ConfigureOwner,
                              ChooseLeader, RaiseRaftGroupCount, ChangeUser, RemoveUser, ChangeAcls,
-                             ChangeQuota, EndSession, MoveReplicas>;
+                             ChangeQuota, EndSession, MoveReplicas, SplitRaftGroup>;
   Asked asked{};
   AdminOutcome outcome{};
   bool settled = false;  // the outcome is final, so the request must not be forwarded again

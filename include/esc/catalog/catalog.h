@@ -31,7 +31,8 @@ struct CatalogChange {
   std::vector<PartitionAssignment> removed_partitions;
   bool nodes = false;
   bool node_settings = false;
-  bool replicas = false;  // a placement or a leader preference
+  bool replicas = false;    // a placement or a leader preference
+  bool reassigned = false;  // partitions of any topic have changed their Raft group
   bool users = false;
   std::set<std::string, std::less<>> principals{};  // principals whose ACLs or user account changed
   bool quotas = false;
@@ -65,11 +66,16 @@ class Catalog {
   }
   // Returns null unless an administrator has set the Raft group's leader preference.
   [[nodiscard]] const LeaderPreference* leader_preference(RaftGroupId group) const;
-  // Returns the placements of the Raft groups that have been moved. All others are on every node.
+  // Returns the placements of the Raft groups that have been moved or split off. All others are on every
+  // node.
   [[nodiscard]] const std::map<RaftGroupId, Placement>& placements() const { return placements_; }
-  // Returns null if the Raft group has never been moved.
+  // Returns null if the Raft group has never been moved and is not the child of a split.
   [[nodiscard]] const Placement* placement(RaftGroupId group) const;
   [[nodiscard]] const RaftGroupCount& groups() const { return groups_; }
+  // Returns null unless a split is in progress.
+  [[nodiscard]] const Split* split() const { return split_ ? &*split_ : nullptr; }
+  // Returns true if the Raft group is the child of that split.
+  [[nodiscard]] bool is_new_child(RaftGroupId group) const { return split_ && split_->child == group; }
   [[nodiscard]] const std::map<std::string, User, std::less<>>& users() const { return users_; }
   // Returns null if the user does not exist.
   [[nodiscard]] const User* find_user(std::string_view name) const;
@@ -107,6 +113,8 @@ class Catalog {
   CatalogChange apply_change(command::SetLogouts command);
   CatalogChange apply_change(command::BeginMove command);
   CatalogChange apply_change(command::SettleMembers command);
+  CatalogChange apply_change(command::BeginSplit command);
+  CatalogChange apply_change(const command::FinishSplit& command);
   // Returns the topic, or null if it was deleted.
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
@@ -119,6 +127,7 @@ class Catalog {
   std::vector<LeaderPreference> leader_preferences_;
   std::map<RaftGroupId, Placement> placements_;
   RaftGroupCount groups_;
+  std::optional<Split> split_;
   std::map<std::string, User, std::less<>> users_;
   std::map<std::string, Logouts, std::less<>> logouts_;
   Acls acls_;

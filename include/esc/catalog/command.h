@@ -70,6 +70,19 @@ struct RaftGroupCount {
   static void describe(auto& fields, auto& self) { fields(self.groups, self.later); }
 };
 
+// A split that is not finished (docs/decisions/0069-raft-group-splits.md). A cluster has at most one.
+struct Split {
+  RaftGroupId parent;
+  RaftGroupId child;                    // the highest id in the cluster
+  std::vector<PartitionId> partitions;  // ascending; the catalog assigns them to the parent until the end
+
+  [[nodiscard]] bool moves(PartitionId id) const { return std::ranges::binary_search(partitions, id); }
+  // Assigns the topic's moving partitions to the child. Returns false if it has none.
+  bool reassign(Topic& topic) const;
+
+  static void describe(auto& fields, auto& self) { fields(self.parent, self.child, self.partitions); }
+};
+
 // How the credentials of a user were set.
 enum class CredentialOrigin : std::uint8_t {
   unrecorded = 0,    // unknown, because the credentials were stored before feature level 4
@@ -239,6 +252,21 @@ struct SettleMembers {
   }
 };
 
+// Adds a Raft group on the nodes of the parent. Requires feature level 4.
+struct BeginSplit {
+  Split split;
+  RaftGroupCount count;  // including the child
+
+  static void describe(auto& fields, auto& self) { fields(self.split, self.count); }
+};
+
+// Assigns the partitions of the split to its child. Requires feature level 4.
+struct FinishSplit {
+  RaftGroupId child;
+
+  static void describe(auto& fields, auto& self) { fields(self.child); }
+};
+
 }  // namespace command
 
 // The first byte of an encoded command is the 1-based position of its type in this list. New commands must
@@ -248,7 +276,7 @@ using CatalogCommand =
                  command::SetNodes, command::SetLeaderPreference, command::SetSettings,
                  command::SetRaftGroupCount, command::SetUser, command::DeleteUser, command::ChangeAcls,
                  command::SetQuota, command::SetUserOfLevel4, command::SetLogouts, command::BeginMove,
-                 command::SettleMembers>;
+                 command::SettleMembers, command::BeginSplit, command::FinishSplit>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.

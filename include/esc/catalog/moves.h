@@ -21,6 +21,9 @@ inline constexpr std::string_view kMovesNeedLevel =
 // The current report of each reachable node, including the local one.
 using ClusterReports = std::map<NodeId, NodeReport>;
 
+// Returns the leader's report with the highest term, or null.
+[[nodiscard]] const LedGroup* newest_report(const ClusterReports& reports, RaftGroupId group);
+
 // Returns the reason why the Raft group cannot move to these nodes, or an empty string if it can.
 [[nodiscard]] std::string move_problem(const Catalog& catalog, const NodeOptions& options,
                                        const MoveReplicas& move);

@@ -49,10 +49,12 @@ struct LedGroup {
   std::vector<NodeId> in_sync{};          // ascending; empty until the leader has determined them
   Index catalog_index{};                  // the catalog that the leader's core has applied
   PartitionId partition_max{};            // the highest id that the Raft group has ever had
+  RaftGroupId parent{};                   // see replica::RaftGroup::parent()
+  bool origin_settled = false;            // see replica::RaftGroup::origin_settled()
   bool operator==(const LedGroup&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.group, self.term, self.configuration_index, self.members, self.in_sync, self.catalog_index,
-           self.partition_max);
+           self.partition_max, self.parent, self.origin_settled);
   }
 };
 

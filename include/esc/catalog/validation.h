@@ -10,6 +10,7 @@
 #include "esc/base/feature_level.h"
 #include "esc/base/prng.h"
 #include "esc/catalog/admin_requests.h"
+#include "esc/catalog/moves.h"
 #include "esc/catalog/node_settings.h"
 
 namespace esc::catalog {
@@ -35,6 +36,7 @@ struct ValidationContext {
   // catalog has lost. This map then has the highest partition id of each Raft group with a leader. It is
   // empty otherwise.
   std::map<RaftGroupId, PartitionId> partition_max{};
+  std::function<ClusterReports()> reports{};
   Prng& prng;
   // Called when a limit rejects a request. `subject` names the resource, such as "topic orders".
   std::function<void(Limit, const std::string& subject)> on_limit{};

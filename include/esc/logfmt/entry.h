@@ -41,14 +41,16 @@ enum class EntryKind : std::uint8_t {
   level = 12,             // sets the feature level (u16) from this entry on
   branch = 13,            // begins or ends a transaction's writes in this Raft group
   transactional_id = 14,  // a transaction coordinator command
+  split = 15,             // passes partitions to a new Raft group
 };
-inline constexpr std::uint8_t kEntryKindMax = 14;
+inline constexpr std::uint8_t kEntryKindMax = 15;
 
 // Returns the feature level that introduced `kind`, or a level above kFeatureLevelMax for an unknown kind.
 [[nodiscard]] constexpr FeatureLevel since(EntryKind kind) {
   if (kind <= EntryKind::sequence) return kFeatureLevelFirst;
   if (kind == EntryKind::level) return FeatureLevel(2);
-  return static_cast<std::uint8_t>(kind) <= kEntryKindMax ? FeatureLevel(3) : kFeatureLevelMax.next();
+  if (kind <= EntryKind::transactional_id) return FeatureLevel(3);
+  return kind == EntryKind::split ? FeatureLevel(4) : kFeatureLevelMax.next();
 }
 
 // This bit of EntryHeader::flags means that the body has a block of event ids after the record batch. An

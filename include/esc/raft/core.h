@@ -100,6 +100,12 @@ class Core {
   // Sets whether the node may stand for election. The driver passes false if, for example, the local Raft log
   // may be incomplete. A node that is not electable still acts as a follower and votes.
   void set_electable(bool electable) { electable_ = electable; }
+
+  // Makes the next tick start a pre-vote, unless this node knows a leader or is a candidate.
+  void hurry_election();
+
+  // Commits the entry that a snapshot shows as committed, if the Raft log has it. Returns false otherwise.
+  [[nodiscard]] bool learn_commit(Index index, Term term, Effects& effects);
   // Reports a new connection to a peer. Messages that were in flight to it are considered lost.
   void peer_connected(NodeId peer, Effects& effects);
   // Sends the leader an unsolicited HeartbeatReply, to which the driver adds a Window that has grown.

@@ -26,9 +26,10 @@ struct ReplicaLocation {
   std::string data_directory;  // the Raft group's directory
   wal::Options wal;            // the WAL options that the node uses (directory and identity)
   bool came_later = false;     // the Raft group was added after cluster bootstrap and may never have started
-  // The next two fields apply to a Raft group that has been moved.
+  // The remaining fields apply to a Raft group that has been moved.
   Term settled_term{};        // the term of its settled members, which the new history must exceed
   bool starts_empty = false;  // the operator wants an empty replica to begin a new history
+  std::uint64_t seed = 0;     // random; for the incarnation of a replica that `starts_empty` creates
 };
 
 struct ReconfigurationReport {
@@ -39,6 +40,7 @@ struct ReconfigurationReport {
   bool wanted = false;  // forced reconfiguration was already requested
   // True if the replica is empty, and its Raft group was added after bootstrap or is to start empty.
   bool blank = false;
+  bool awaited = false;  // the replica is blank, because an unfinished split has yet to create it
 };
 
 // Reports the state of the replica without changing it. To find the most up-to-date surviving replica,

@@ -45,6 +45,12 @@ enum class InjectedBug : std::uint8_t {
   voter_removed_first,      // removes the former voters of a move before their replacements can vote
   placement_alone_deletes,  // deletes a replica that is not placed, although it may still be a voter
   new_leader_does_not_ask,  // changes the members by a placement that may be outdated
+  appends_after_split,      // appends batches to the child's partitions after the `split` entry
+  checkpoint_before_child,  // replaces the checkpoint of a split before the child has been created
+  start_removes_child,      // removes the files of a pending child at startup, as if they were unclaimed
+  branches_not_inherited,   // starts the child without the parent's transaction branches
+  confirm_omits_child,      // confirms a decision without naming the child of an unfinished split
+  join_omits_ancestors,     // lets the child register a branch without naming its ancestors
 };
 
 }  // namespace esc::replica

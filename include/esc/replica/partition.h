@@ -175,6 +175,8 @@ class Partition {
   // Returns the size of the committed batches, including those that are not yet in the segment files.
   [[nodiscard]] std::uint64_t stored_bytes() const { return log_->bytes() + backlog_.bytes; }
   [[nodiscard]] bool deleted() const { return deleted_; }
+  // Returns true if this node, as the leader, has appended a split that passes the partition to the child.
+  [[nodiscard]] bool leaving() const { return leaving_; }
 
   [[nodiscard]] const Retention& retention() const { return retention_; }
   void set_retention(const Retention& retention) { retention_ = retention; }
@@ -210,6 +212,7 @@ class Partition {
     });
   }
   void mark_deleted() { deleted_ = true; }
+  void set_leaving(bool leaving) { leaving_ = leaving; }
   // Applies new segment rolling rules from offset `from` onward.
   void set_rolling(Offset from, const store::RollRules& rules) {
     identity_.set_rolling(rules);
@@ -238,6 +241,7 @@ class Partition {
   std::optional<store::CompactionRules> compaction_;
   bool log_append_time_ = false;
   bool deleted_ = false;
+  bool leaving_ = false;
   PartitionDerivedState memory_;
   IntrusiveList<FetchWaiter> waiters_;
   PartitionTailCache tail_;

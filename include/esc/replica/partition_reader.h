@@ -63,7 +63,7 @@ class PartitionReader {
  public:
   PartitionReader(RaftGroupState& group, Partition* partition) : group_(&group), partition_(partition) {}
 
-  // Returns false if the partition is unknown or deleted. No other method may be called then.
+  // Returns false if the partition is unknown, deleted or split off. No other method may be called then.
   [[nodiscard]] bool exists() const { return partition_ != nullptr; }
   [[nodiscard]] PartitionBounds bounds() const {
     return {partition_->log_start_offset(), partition_->last_stable_offset(), partition_->high_watermark()};

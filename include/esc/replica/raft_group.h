@@ -27,6 +27,7 @@
 #include "esc/peer/links.h"
 #include "esc/raft/core.h"
 #include "esc/replica/appended.h"
+#include "esc/replica/child_replica.h"
 #include "esc/replica/commit_waiter.h"
 #include "esc/replica/frame_ring.h"
 #include "esc/replica/participant.h"
@@ -49,11 +50,14 @@ class RaftGroup final {
   //
   // The call fails if the data is damaged. In a cluster of three or more nodes, it then also marks the data
   // as damaged and calls owner.on_damaged(). The next open() moves marked data to a quarantine directory.
+  //
+  // `empty_wal` is the WAL from create_replica() if create_child() has just completed the replica.
   [[nodiscard]] static Result<std::unique_ptr<RaftGroup>> open(io::Env env, obs::LogSource log,
                                                                const RaftGroupOptions& options,
                                                                RaftGroupObserver& listener,
                                                                RaftGroupOwner& owner,
-                                                               const std::function<void()>& pump);
+                                                               const std::function<void()>& pump,
+                                                               std::unique_ptr<wal::Log> empty_wal = nullptr);
   // Opens an empty replica whose files exist (new_replica.h). The call writes and syncs nothing.
   [[nodiscard]] static Result<std::unique_ptr<RaftGroup>> open_new(io::Env env, obs::LogSource log,
                                                                    const RaftGroupOptions& options,
@@ -192,6 +196,29 @@ class RaftGroup final {
   void begin_handover();
   [[nodiscard]] bool handed_over() const;
 
+  // --- splits (docs/decisions/0069-raft-group-splits.md) ---
+
+  // Reports that this node has created the WAL of `child`.
+  void prepare_split(RaftGroupId child);
+  // Proposes to pass those of `partitions`, which must be sorted, that exist to `child`. Returns false if the
+  // split is already proposed, or must wait, for example until a majority has prepared.
+  bool propose_split(RaftGroupId child, std::span<const PartitionId> partitions);
+  // Returns the replica that this node must create now. Call child_created() when it exists or is discarded.
+  [[nodiscard]] std::optional<ChildOrigin> pending_child() const;
+  void child_created();
+  // Returns true if this replica is past the split and will not create a replica of `child` anymore.
+  [[nodiscard]] bool has_split_off(RaftGroupId child) const;
+  // Reports that every split whose child has an id below `child` is finished.
+  void set_splits_finished_below(RaftGroupId child);
+
+  // Returns the Raft group from which this one was split off, or its own id if there is none.
+  [[nodiscard]] RaftGroupId parent() const;
+  // Makes a new child stand for election as soon as the other replicas have opened.
+  void campaign();
+  // Returns true, on the leader, if the split that has created this Raft group may finish. Every voter then
+  // has the data, and the coordinators know of every inherited transaction branch.
+  [[nodiscard]] bool origin_settled() const;
+
   // --- reading ---------------------------------------------------------------------------------
 
   // Returns the partition, or null if it is unknown. The pointer stays valid until the partition is deleted
@@ -204,6 +231,8 @@ class RaftGroup final {
   // Returns true if consumers may read from this replica although it is not the leader. The replica must have
   // been caught_up() within the last second, and after its last snapshot fetch.
   [[nodiscard]] bool serves_as_follower() const;
+  // Returns true on the leader, except during a split. Followers may then have applied more entries than it.
+  [[nodiscard]] bool knows_log_ends() const;
   // Returns true if this node is the leader and `peer` is a voter that can serve consumers.
   [[nodiscard]] bool can_serve_reads(const raft::Progress& peer) const;
   // Returns a reader of the partition's committed records.

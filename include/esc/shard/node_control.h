@@ -65,6 +65,8 @@ struct NodeControl {
   [[nodiscard]] bool release_recovered(std::uint32_t cores);
   void fail(const std::string& what);
   [[nodiscard]] std::string failure();
+  // Fails and requests a restart.
+  void restart(const std::string& why);
   // Fails and requests a restart with another number of Raft groups.
   void restart_with(catalog::RaftGroupCount count, const std::string& why);
   // Saves the number from restart_with(), if there is one. The main thread calls it before a restart.

@@ -32,6 +32,8 @@ class RaftGroupManager {
   [[nodiscard]] Status open_new(std::span<const RaftGroupId> ids, std::span<std::unique_ptr<wal::Log>> wals);
   // Opens a replica whose Raft group has moved here. `wal` comes from replica::recreate_replica().
   [[nodiscard]] Status open_moved(RaftGroupId id, std::unique_ptr<wal::Log> wal);
+  // Opens a replica after replica::create_child(). It blocks while it reads the indexes and the event ids.
+  [[nodiscard]] Status open_child(RaftGroupId id, std::unique_ptr<wal::Log> wal);
   // Removes the replica from all(). The caller closes it, and then passes it to destroy().
   [[nodiscard]] std::unique_ptr<replica::RaftGroup> take(RaftGroupId id);
   void destroy(std::unique_ptr<replica::RaftGroup> group);

@@ -41,6 +41,7 @@ struct PeerHandoff;
 class PeerListener;
 class RaftGroupGrowth;
 class ReplicaMoves;
+class ReplicaSplits;
 
 enum class MessageKind : std::uint8_t { run, reply, adopt, peer };
 
@@ -84,8 +85,9 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
     return groups_.all();
   }
 
-  // RaftGroupGrowth, ReplicaMoves and LayoutFile use the following functions.
+  // RaftGroupGrowth, ReplicaMoves, ReplicaSplits and LayoutFile use the following functions.
   [[nodiscard]] RaftGroupManager& group_manager() { return groups_; }
+  [[nodiscard]] ReplicaMoves& moves() { return *moves_; }
   [[nodiscard]] const RaftGroupPlacement& placement() const { return placement_; }
   [[nodiscard]] LeaderShare leader_share() const;
   void raise_group_count(catalog::RaftGroupCount count, const RaftGroupPlacement& placement);
@@ -157,6 +159,7 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   broker::Broker broker_;
   RaftGroupManager groups_;
   std::unique_ptr<ReplicaMoves> moves_;
+  std::unique_ptr<ReplicaSplits> splits_;
   std::unique_ptr<RaftGroupGrowth> growth_;      // set only on core 0
   std::unique_ptr<LayoutFile> layout_file_;      // set only on core 0 of a node that has peers
   std::unique_ptr<PeerListener> peer_listener_;  // likewise

@@ -180,6 +180,7 @@ struct SyncOp {
   using Done = void (*)(SyncOp&, Errc);
   Done done = nullptr;
   void* context = nullptr;
+  bool whole_index = false;  // sync() saves the whole index, so that open() has no records to scan
   // The implementation uses this field while the operation is in flight.
   detail::OpState state{};
 };

@@ -91,6 +91,10 @@ struct Message {
   wire::ErrorCode code = wire::ErrorCode::none;  // In an `over` message, the error to return to the producer.
   // In a `join` message, the partitions of the branch. The coordinator lists them in DescribeTransactions.
   std::vector<PartitionId> partitions{};
+  // In a `join` message, the Raft groups from which the participant descends by splits. In a `confirm`
+  // message, the participant's child while the split is unfinished. describe() omits the field, because it
+  // needs feature level 4.
+  std::vector<RaftGroupId> relatives{};
 
   [[nodiscard]] bool is_for_coordinator() const {
     return kind == Kind::join || kind == Kind::confirm || kind == Kind::abort;

@@ -83,7 +83,8 @@ namespace esc::wire {
   api(alter_user,                    "AlterUser",                   20007, 0,  0,              0, 0) \
   api(describe_refusals,             "DescribeRefusals",            20008, 0,  0,              0, 0) \
   api(describe_clients,              "DescribeClients",             20009, 0,  0,              0, 0) \
-  api(move_replicas,                 "MoveReplicas",                20010, 0,  0,              0, 0)
+  api(move_replicas,                 "MoveReplicas",                20010, 0,  0,              0, 0) \
+  api(split_raft_group,              "SplitRaftGroup",              20011, 0,  0,              0, 0)
 // clang-format on
 
 #define ESC_API_KEY(name, text, key, ...) name = key,

@@ -120,6 +120,10 @@ class AdminAuditWriter {
     note("move_replicas", std::to_string(admin_request.group.value()),
          admin_request.nodes.empty() ? "all" : audit_text(admin_request.nodes));
   }
+  void operator()(const catalog::SplitRaftGroup& admin_request) const {
+    note("split_raft_group", std::to_string(admin_request.parent.value()),
+         std::to_string(admin_request.child.value()));
+  }
   void operator()(const catalog::ChangeUser& admin_request) const {
     note("change_user", admin_request.name, audit_text(admin_request));
   }

@@ -169,8 +169,9 @@ void Canaries::make_partitions(Nanos now) {
   const TopicView* const topic = context_.cluster().find(wire::kCanaryTopic);
   const auto in_use = catalog::groups_in_use(
       context_.options(), [this](RaftGroupId id) { return context_.router().group_table().had_leader(id); });
-  const auto missing = static_cast<std::int32_t>(std::ranges::count_if(
-      in_use, [topic](RaftGroupId group) { return canary_partition(topic, group) == nullptr; }));
+  const auto missing = static_cast<std::int32_t>(std::ranges::count_if(in_use, [&](RaftGroupId group) {
+    return canary_partition(topic, group) == nullptr && !context_.cluster().catalog().is_new_child(group);
+  }));
   if (missing == 0) return;  // the Raft group has only just started
   auto call = std::make_unique<AdminCall>();
   call->automatic = true;

@@ -59,6 +59,7 @@ void MetadataReceiver::on_partition(replica::Partition& partition) {
 }
 
 std::uint32_t MetadataReceiver::do_work() {
+  context_.cluster().route_split();
   raise_levels();
   std::uint32_t work = reconciler_.do_work();
   while (!received_.empty() && levels_settled() && reconciler_.settled(received_.front()->version)) {
@@ -70,12 +71,14 @@ std::uint32_t MetadataReceiver::do_work() {
   return work;
 }
 
-// Applies the topic's settings on followers too, because each replica compacts independently.
+// Applies the topic's settings on followers too, because each replica compacts independently. Around a split,
+// a partition may still or already be in another Raft group than the view shows.
 void MetadataReceiver::notify_partitions(const TopicView& view) {
-  for (const catalog::PartitionAssignment& assignment : view.topic->partitions) {
-    const replica::RaftGroup* const group = context_.router().replica_of(assignment.group);
-    replica::Partition* const partition = group == nullptr ? nullptr : group->find(assignment.id);
-    if (partition != nullptr) apply_to(view.settings, *partition);
+  for (const replica::RaftGroup* const group : context_.local_groups()) {
+    for (const catalog::PartitionAssignment& assignment : view.topic->partitions) {
+      if (replica::Partition* const partition = group->find(assignment.id))
+        apply_to(view.settings, *partition);
+    }
   }
 }
 
@@ -103,6 +106,9 @@ void MetadataReceiver::notify_group(replica::RaftGroup& group, bool new_nodes) {
   if (new_nodes) group.set_nodes(cluster.catalog().nodes());
   group.set_copy_rate(context_.options().copy_bytes_per_second);
   group.set_preferred_leader(cluster.chosen_leader(group.id()));
+  const catalog::Split* const split = cluster.catalog().split();
+  group.set_splits_finished_below(split != nullptr ? split->child
+                                                   : RaftGroupId(cluster.catalog().groups().groups));
   const std::uint32_t id = group.id().value();
   const Placement* const placement = cluster.catalog().placement(group.id());
   // After a forced reconfiguration, the catalog may lack a placement of the saved layout.

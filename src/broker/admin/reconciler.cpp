@@ -20,6 +20,7 @@ bool Reconciler::settled(std::uint64_t version) const {
 std::uint32_t Reconciler::do_work() {
   if (version_ == 0) return 0;
   groups_.resize(context_.options().groups);
+  const catalog::Split* const split = context_.cluster().catalog().split();
   std::uint32_t work = 0;
   for (replica::RaftGroup* const group : context_.local_groups()) {
     RaftGroupState& state = groups_[group->id().value()];
@@ -28,7 +29,10 @@ std::uint32_t Reconciler::do_work() {
       state = RaftGroupState{};
       state.term = term;
     }
-    if (term != Term(0) && state.done != version_) work += advance(*group, state);
+    if (term == Term(0)) continue;
+    if (state.done != version_) work += advance(*group, state);
+    if (split != nullptr && split->parent == group->id() && state.done == version_)
+      work += group->propose_split(split->child, split->partitions) ? 1 : 0;
   }
   if (!changes_.empty()) drop_old_changes();
   return work;
@@ -113,7 +117,7 @@ void Reconciler::plan_changes(replica::RaftGroup& group, RaftGroupState& state) 
   for (const Change& change : changes_) {
     if (change.version <= state.done) continue;
     for (const catalog::PartitionAssignment& removed : change.what.removed) {
-      if (removed.group == group.id() && group.find(removed.id) != nullptr) plan_removal(removed.id, state);
+      if (group.find(removed.id) != nullptr) plan_removal(removed.id, state);
     }
   }
 }
@@ -123,8 +127,8 @@ void Reconciler::plan_topic(replica::RaftGroup& group, const TopicView& view, Ra
   const replica::RollRules rules = roll_rules(view.settings);
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     const catalog::PartitionAssignment& assignment = topic.partitions[i];
-    if (assignment.group != group.id()) continue;
     replica::Partition* const partition = group.find(assignment.id);
+    if (partition == nullptr && assignment.group != group.id()) continue;
     if (partition != nullptr) apply_to(view.settings, *partition);
     if (partition != nullptr ? partition->identity().rolling() == rules
                              : assignment.id <= group.partition_max())

@@ -10,6 +10,10 @@
 //
 // A new leader compares the Raft group with the whole view. After that it examines only changed topics.
 //
+// A partition is changed or deleted in the Raft group that has it, which around a split may differ from the
+// one in the view. The parent proposes a split only when it matches the view, so that no partition is
+// missing.
+//
 // Threading: the broker's core.
 #pragma once
 

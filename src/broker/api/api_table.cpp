@@ -19,6 +19,7 @@
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/api/raise_groups.h"
+#include "esc/wire/api/split_raft_group.h"
 #include "esc/wire/api/update_features.h"
 #include "handlers.h"
 
@@ -125,6 +126,8 @@ constexpr std::array<ApiRules, wire::kApis.size()> kApiRules = {
     ESC_API(describe_clients, on_cluster<wire::DescribeClientsResponse>(kMayAlter),
             .needs_current_catalog = false),
     ESC_API(move_replicas, on_cluster<wire::MoveReplicasResponse>(kMayAlter), .needs_current_catalog = false),
+    ESC_API(split_raft_group, on_cluster<wire::SplitRaftGroupResponse>(kMayAlter),
+            .needs_current_catalog = false),
 };
 
 #undef ESC_API

@@ -181,7 +181,7 @@ void on_found(replica::TimeLookup& lookup, Errc code) {
   CoreContext& context = *call.owner;
   OffsetItem& item = *call.cursor;
   if (!item.replica->reader(item.partition).exists()) {
-    item.code = wire::ErrorCode::unknown_topic_or_partition;
+    item.code = wire::ErrorCode::not_leader_or_follower;
   } else if (code != Errc::ok) {
     item.code = failed_read(context, *item.replica, item.partition, code);
   } else {

@@ -204,6 +204,8 @@ void describe_placements(CoreContext& context, Request& request, std::span<Statu
     StatusResponse::Group& answer = groups[id.value()];
     answer.placed_nodes = on_wire(placement.nodes);
     answer.former_nodes = on_wire(placement.former);
+    if (context.cluster().catalog().is_new_child(id))
+      answer.split_from = static_cast<std::int32_t>(context.cluster().catalog().split()->parent.value());
     answer.absent = answer.disk == StatusResponse::kDiskUnknown;  // no core has described it
     if (!answer.absent) continue;
     const RaftGroupView& view = context.cluster().group(id);

@@ -1,9 +1,10 @@
-// Handles RaiseGroups and MoveReplicas, the escd extensions that add Raft groups and move their replicas.
+// Handles RaiseGroups, MoveReplicas and SplitRaftGroup, the escd extensions that add and move Raft groups.
 #include "../requests/respond.h"
 #include "client_call.h"
-#include "esc/catalog/moves.h"
+#include "esc/catalog/splits.h"
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/raise_groups.h"
+#include "esc/wire/api/split_raft_group.h"
 #include "handlers.h"
 
 namespace esc::broker {
@@ -47,6 +48,27 @@ void handle_move_replicas(Broker& broker, Request& request) {
   catalog::MoveReplicas move{.group = RaftGroupId(static_cast<std::uint32_t>(asked->raft_group))};
   for (const std::int32_t node : asked->nodes) move.nodes.emplace_back(static_cast<std::uint32_t>(node));
   submit_raft_group_change<wire::MoveReplicasResponse>(broker, request, std::move(move));
+}
+
+void handle_split_raft_group(Broker& broker, Request& request) {
+  constexpr std::size_t kTopicsMax = 40;  // so that the forwarded request fits on every peer link
+  const auto* asked = broker.request_manager().decode<wire::SplitRaftGroupRequest>(request);
+  if (asked == nullptr) return;
+  const auto reject = [&](wire::ErrorCode code, wire::String message) {
+    broker.request_manager().respond(request, wire::SplitRaftGroupResponse{code, message});
+  };
+  if (broker.context().cluster().level() < kLevelOfPlacements)
+    return reject(wire::ErrorCode::policy_violation, catalog::kSplitsNeedLevel);
+  if (asked->topics.size() > kTopicsMax)
+    return reject(wire::ErrorCode::invalid_request, "a split can name at most 40 topics; list fewer");
+  catalog::SplitRaftGroup split{.parent = RaftGroupId(static_cast<std::uint32_t>(asked->parent)),
+                                .child = RaftGroupId(static_cast<std::uint32_t>(asked->child))};
+  for (const wire::String topic : asked->topics) {
+    if (const char* const problem = catalog::topic_name_problem(topic))
+      return reject(wire::ErrorCode::invalid_topic, problem);
+    split.topics.emplace_back(topic);
+  }
+  submit_raft_group_change<wire::SplitRaftGroupResponse>(broker, request, std::move(split));
 }
 
 }  // namespace esc::broker

@@ -82,7 +82,9 @@ catalog::LedGroup CoreReporter::describe_led(const replica::RaftGroup& group) co
                         .configuration_index = index,
                         .in_sync = watch_.in_sync(group.id()),
                         .catalog_index = context_.cluster().catalog().applied(),
-                        .partition_max = group.partition_max()};
+                        .partition_max = group.partition_max(),
+                        .parent = group.parent(),
+                        .origin_settled = group.origin_settled()};
   for (const NodeId node : members.voters)
     led.members.push_back({node, members.incarnation_of(node).value(), true});
   for (const NodeId node : members.learners)

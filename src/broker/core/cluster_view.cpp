@@ -38,10 +38,10 @@ const TopicCount& ClusterView::count_topics() {
   if (topic_count_.version == topics_version_) return topic_count_;
   topic_count_ = {
       .version = topics_version_, .topics = 0, .partitions = std::vector<std::int32_t>(groups_.size())};
-  for (const auto& [name, topic] : catalog_.topics()) {
+  for (const auto& [name, view] : views_) {
     if (name == wire::kCanaryTopic) continue;
     ++topic_count_.topics;
-    for (const catalog::PartitionAssignment& partition : topic.partitions) {
+    for (const catalog::PartitionAssignment& partition : view.topic->partitions) {
       if (partition.group.value() < groups_.size()) ++topic_count_.partitions[partition.group.value()];
     }
   }
@@ -52,8 +52,21 @@ const TopicCount& ClusterView::count_topics() {
 void ClusterView::view_topic(const catalog::Topic& topic) {
   TopicView view{&topic, resolve(defaults_, topic.overrides), flight::hash_topic(topic.name)};
   if (topic.name == wire::kCanaryTopic) keep_small(view.settings);
+  if (catalog_.is_new_child(routed_child_)) {
+    if (catalog::Topic routed = topic; catalog_.split()->reassign(routed))
+      view.topic = &routed_topics_.insert_or_assign(topic.name, std::move(routed)).first->second;
+  }
   const auto stored = views_.insert_or_assign(topic.name, std::move(view)).first;
   names_[stored->second.hash] = stored->first;
+}
+
+void ClusterView::route_split() {
+  const catalog::Split* const split = catalog_.split();
+  if (split == nullptr || split->child == routed_child_ || split->child.value() >= groups_.size() ||
+      !groups_.had_leader(split->child))
+    return;
+  routed_child_ = split->child;
+  refresh();
 }
 
 bool ClusterView::takes_access_settings() {

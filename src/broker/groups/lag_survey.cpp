@@ -78,8 +78,8 @@ bool LagSurvey::read_batch(CorePart& part, std::size_t bytes) {
 // Measures one item. Returns false if it has started an asynchronous read.
 bool LagSurvey::look_at(CorePart& part, LagItem& item) {
   const replica::PartitionReader reader = item.replica->reader(item.partition);
-  if (!reader.exists()) {
-    item.code = wire::ErrorCode::unknown_topic_or_partition;
+  if (!reader.exists()) {  // the partition is being created, deleted or split off
+    item.code = wire::ErrorCode::leader_not_available;
     return true;
   }
   const replica::PartitionBounds bounds = reader.bounds();

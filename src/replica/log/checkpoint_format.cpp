@@ -4,6 +4,7 @@
 
 #include "esc/base/byte_codec.h"
 #include "esc/base/crc32c.h"
+#include "esc/base/fields.h"
 #include "readable.h"
 #include "state_format.h"
 
@@ -199,7 +200,8 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
       encode_partition(writer, partition, checkpoint.level);
   }
   if (checkpoint.level > kFeatureLevelFirst) writer.number(checkpoint.log_ms);
-  if (!checkpoint.branches.empty()) writer.blob(checkpoint.branches);
+  if (!checkpoint.branches.empty() || !checkpoint.lineage.empty()) writer.blob(checkpoint.branches);
+  if (!checkpoint.lineage.empty()) write_fields(writer, checkpoint.lineage);
   store_le(out.data() + start + 12, static_cast<std::uint32_t>(out.size() - start - kPrefixBytes));
   writer.number(crc32c(ByteView(out).subspan(start)));
 }
@@ -260,6 +262,12 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Fe
   if (checkpoint.level >= txn::kSince && !reader.at_end()) {
     const ByteView branches = reader.blob();
     checkpoint.branches.assign(branches.begin(), branches.end());
+  }
+  if (checkpoint.level >= kLevelOfStateRecords && !reader.at_end()) {
+    const Lineage& lineage = checkpoint.lineage = read_fields<Lineage>(reader);
+    if (lineage.empty() || lineage.pending > PendingChild::full ||
+        lineage.split.voters.size() > raft::kVotersMax)
+      return damaged("its description of a split is invalid");
   }
   if (!reader.at_end()) return damaged("its contents are truncated or have trailing bytes");
   return checkpoint;

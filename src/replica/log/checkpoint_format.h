@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "../split/lineage.h"
 #include "esc/base/byte_codec.h"
 #include "esc/base/feature_level.h"
 #include "esc/base/result.h"
@@ -69,12 +70,18 @@ struct Checkpoint {
   WallMs log_ms = 0;
   // The encoded transaction branches (see Branches). Present at feature level 3 and above.
   std::vector<std::byte> branches{};
+  Lineage lineage{};
   SavedState state{};        // replaces `metadata` and `partitions` on disk since feature level 4
   StateSections sections{};  // filled by expand_state()
 
   // Returns true if `configuration` is RaftGroupState::copied_members. Earlier releases would adopt these
   // members as their own configuration.
   [[nodiscard]] bool has_copied_members() const { return through == Index(0) && level >= FeatureLevel(4); }
+
+  // Removes the partitions that the checkpoint has only for the child of a split.
+  void drop_child_partitions() {
+    std::erase_if(partitions, [this](const auto& each) { return lineage.split.moves(each.identity.id); });
+  }
 };
 
 // Appends the encoded checkpoint to `out`.

@@ -95,13 +95,14 @@ bool Checkpointer::blocks_members(Index through) const {
 }
 
 bool Checkpointer::due(Nanos now) {
-  if (held_ || parts_.snapshots.holds_state()) return false;
+  if (held_ || parts_.snapshots.holds_state() || parts_.splitter.keeps_checkpoint()) return false;
   if (!idle() || now < retry_at_ || parts_.context.recovering || target() < covered_) return false;
   if (blocks_members(target()) && !parts_.context.shutting_down && now - last_ >= kDeletedAfter) return true;
   if (target() == covered_ && !files_changed_) return false;
   if (parts_.context.shutting_down)
     return (!parts_.ring.has_queued() || parts_.log.disk_is_short()) && parts_.log.wal().in_flight() == 0 &&
            parts_.segments.idle();
+  if (hurried_) return true;
   if (deferred(now)) return false;
   const bool voided = covered_ < void_before() && target() >= void_before();
   return voided || now - last_ >= parts_.context.options.checkpoint_interval ||
@@ -194,6 +195,7 @@ std::uint32_t Checkpointer::sync_some() {
     sync.busy = true;
     sync.owner = this;
     sync.op.context = &sync;
+    sync.op.whole_index = parts_.context.lineage.split.moves(partition.id());
     sync.op.done = [](store::SyncOp& op, Errc code) {
       auto& finished = *static_cast<Sync*>(op.context);
       finished.busy = false;
@@ -225,6 +227,7 @@ void Checkpointer::take_state() {
   checkpoint_.producer_ids = parts_.derived_state.producers().ids_given();
   checkpoint_.branches.clear();
   parts_.derived_state.branches().save(checkpoint_.branches);
+  checkpoint_.lineage = parts_.context.lineage;
   if (!installing_) checkpoint_.configuration = parts_.log.core().configurations().in_force_at(target_);
   if (checkpoint_.has_copied_members()) checkpoint_.configuration = parts_.copied_members;
   checkpoint_.partitions.resize(listed_.size());
@@ -309,7 +312,7 @@ void Checkpointer::give_up(Errc code, const char* what, StateSaver::Outcome outc
 void Checkpointer::finish() {
   phase_ = Phase::releasing;
   cursor_ = 0;
-  disk_full_ = false;
+  disk_full_ = hurried_ = false;
   if (state_.saving()) state_.end(StateSaver::Outcome::written);
   parts_.partitions.highest_id().checkpointed(target_);
   if (target_ != covered_) covered_before_ = covered_;

@@ -36,6 +36,8 @@ class Checkpointer {
   [[nodiscard]] Index covered() const { return covered_; }
   // Requests a checkpoint even without new entries, for example to release files that compaction replaced.
   void files_changed() { files_changed_ = true; }
+  // Requests a checkpoint as soon as there is anything to save.
+  void hurry() { hurried_ = true; }
   // Reports that the entry at `index` deleted records, whose space only a checkpoint can free.
   void records_deleted(Index index) { deleted_at_ = index; }
   // Returns true if small segment writes and the next checkpoint may be deferred (decision 0052).
@@ -101,6 +103,7 @@ class Checkpointer {
   Index deleted_at_{0};      // the last entry that moved a log start offset
   bool held_ = false;
   bool files_changed_ = false;
+  bool hurried_ = false;
   bool disk_full_ = false;
   std::uint64_t log_bytes_ = 0;  // WAL bytes written when the newest checkpoint began
   Index target_;                 // the last index that the checkpoint in progress covers

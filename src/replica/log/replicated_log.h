@@ -90,6 +90,8 @@ class ReplicatedLog {
   bool transfer_leadership(NodeId to);
   [[nodiscard]] std::expected<void, Errc> read_index(std::uint64_t request);
   void set_electable(bool electable) { core_->set_electable(electable); }
+  void hurry_election() { core_->hurry_election(); }
+  [[nodiscard]] bool learn_commit(Index index, Term term);
   void applied(Index index) {
     if (core_ != nullptr) core_->applied(index);
   }

@@ -79,6 +79,12 @@ std::expected<void, Errc> ReplicatedLog::read_index(std::uint64_t request) {
   return asked;
 }
 
+bool ReplicatedLog::learn_commit(Index index, Term term) {
+  if (!core_->learn_commit(index, term, effects_)) return false;
+  handle_effects();
+  return true;
+}
+
 void ReplicatedLog::snapshot_ended(const raft::SnapshotDone& done) {
   core_->snapshot_done(done, effects_);
   handle_effects();

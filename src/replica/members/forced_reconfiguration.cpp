@@ -75,6 +75,20 @@ Result<LogEnd> read_end(io::Files& files, const ReplicaLocation& place,
   return end;
 }
 
+// Prepares an empty replica in place of a child that its split will never create.
+Result<IncarnationFile> replace_awaited(io::Files& files, const ReplicaLocation& place) {
+  if (const auto begun = files.exists(Checkpointer::path(place.data_directory)); !begun || *begun) {
+    return fail(Errc::invalid_argument,
+                rejection(place, "this node has the data; start the node to complete the split"));
+  }
+  for (const auto path_in : {partitions_path, event_ids_path}) {
+    if (Status status = files.make_directories(path_in(place.data_directory)); !status)
+      return std::unexpected(std::move(status.error()));
+  }
+  Prng prng(place.seed);
+  return IncarnationFile{.incarnation = draw_incarnation(prng), .pledged = {}, .lost = true};
+}
+
 }  // namespace
 
 // Elections alone never advance the term this far.
@@ -83,6 +97,9 @@ bool was_forced_between(Term earlier, Term later) {
 }
 
 Result<ReconfigurationReport> inspect_reconfiguration(io::Files& files, const ReplicaLocation& place) {
+  const auto awaited = is_awaited(files, place.data_directory);
+  if (!awaited) return std::unexpected(awaited.error());
+  if (*awaited) return ReconfigurationReport{.voters = {}, .blank = true, .awaited = true};
   const auto absent = is_absent(files, place.data_directory);
   if (!absent) return std::unexpected(absent.error());
   if (*absent) {
@@ -142,14 +159,15 @@ Status request_reconfiguration(io::Files& files, const ReplicaLocation& place) {
   const auto report = inspect_reconfiguration(files, place);
   if (!report) return std::unexpected(report.error());
   if (report->blank && !place.starts_empty) return {};
-  auto file = read_file(files, place.data_directory);
+  auto file = report->awaited ? replace_awaited(files, place) : read_file(files, place.data_directory);
   if (!file) return std::unexpected(std::move(file.error()));
   file->reconfiguration = {.state = ForcedReconfiguration::State::wanted,
                            .term = place.settled_term,
                            .starts_empty = place.starts_empty};
   std::vector<std::byte> contents;
   encode_incarnation_file(*file, contents);
-  return io::write_file_atomically(files, incarnation_path(place.data_directory), contents);
+  const Status written = io::write_file_atomically(files, incarnation_path(place.data_directory), contents);
+  return written && report->awaited ? end_awaiting(files, place.data_directory) : written;
 }
 
 Result<StoredCatalog> read_stored_catalog(io::Files& files, const ReplicaLocation& place) {

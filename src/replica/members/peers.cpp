@@ -156,6 +156,8 @@ void Peers::on_service(NodeId from, peer::Service service, ByteView payload) {
     case kLeadRequest: return parts_.repair->on_request(from, service.tag);
     case kMemberStatus: return parts_.membership->on_status(from, payload);
     case kMemberClock: return parts_.timekeeper.on_report(from, payload);
+    case kSplitPrepared:
+      return parts_.splitter.on_prepared(from, RaftGroupId(static_cast<std::uint32_t>(service.tag)));
     case kPayloadPart: return long_entries_.add(from, payload);
     case kCopyLimitsRequest: return parts_.source->on_limits_request(from);
     case kCopyLimits: return parts_.snapshots.throttle().on_limits(payload);

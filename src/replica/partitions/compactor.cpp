@@ -60,7 +60,7 @@ class BatchClassifier {
 
 bool Compactor::may_run() const {
   if (group_.context.shutting_down || group_.context.failed || group_.segments.disk_full()) return false;
-  if (snapshots_.fetching()) return false;
+  if (snapshots_.fetching() || group_.context.splitting) return false;
   return source_ == nullptr || !source_->serving();
 }
 

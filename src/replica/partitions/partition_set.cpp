@@ -12,6 +12,7 @@ struct PartitionSet::DeletedPartition {
 
   std::unique_ptr<Partition> partition;
   Index deleted_at;
+  bool keeps_files = false;
   State state = State::waiting;
   store::SyncOp destroy;
 };
@@ -44,11 +45,21 @@ Partition& PartitionSet::add(const PartitionIdentity& identity, std::unique_ptr<
   return *by_id_[slot];
 }
 
-void PartitionSet::remove(PartitionId id, Index at) {
+void PartitionSet::remove(PartitionId id, std::optional<Index> at) {
   std::erase(list_, find(id));
   graves_.push_back(std::make_unique<DeletedPartition>());
   graves_.back()->partition = std::move(by_id_[id.value()]);
-  graves_.back()->deleted_at = at;
+  graves_.back()->deleted_at = at.value_or(Index(0));
+  graves_.back()->keeps_files = !at;
+}
+
+bool PartitionSet::is_being_deleted(PartitionId id) const {
+  return std::ranges::any_of(graves_, [id](const auto& grave) { return grave->partition->id() == id; });
+}
+
+bool PartitionSet::uses_files_of_child() const {
+  return std::ranges::any_of(
+      graves_, [](const auto& grave) { return grave->keeps_files && !grave->partition->log().idle(); });
 }
 
 void PartitionSet::fail_waiters(Errc code) {
@@ -59,7 +70,8 @@ void PartitionSet::destroy_deleted(Index checkpointed) {
   for (std::size_t i = 0; i < graves_.size();) {
     DeletedPartition& grave = *graves_[i];
     store::PartitionLog& log = grave.partition->log();
-    if (grave.state == DeletedPartition::State::done && log.idle()) {
+    const bool is_done = grave.keeps_files ? pins_ == 0 : grave.state == DeletedPartition::State::done;
+    if (is_done && log.idle()) {
       graves_.erase(graves_.begin() + static_cast<std::ptrdiff_t>(i));
       continue;
     }
@@ -89,25 +101,22 @@ bool PartitionSet::deletion_awaits_checkpoint(Index checkpointed) const {
 // A crash or power loss can leave the files of deleted partitions or of a partial snapshot. A replica that
 // lost the end of its WAL may also have files of partitions that it will create again with different segment
 // boundaries. A failed removal only wastes space until the next start.
-void PartitionSet::remove_unclaimed_files() {
+void PartitionSet::remove_unclaimed_files(const std::vector<PartitionId>& kept) {
   const auto directories = files_.list(options_.directory);
   if (!directories) return;
   for (const io::DirectoryEntry& directory : *directories) {
     std::uint32_t id = 0;  // directory names begin with the partition id
     const std::string& name = directory.name;
     const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
-    if (error != std::errc() || !directory.is_directory || may_have_files(PartitionId(id))) continue;
+    if (error != std::errc() || !directory.is_directory) continue;
+    if (find(PartitionId(id)) != nullptr || is_being_deleted(PartitionId(id))) continue;
+    if (std::ranges::binary_search(kept, PartitionId(id))) continue;
     const std::string path = options_.directory + "/" + name;
     const auto left = files_.list(path);
     if (!left) continue;
     for (const io::DirectoryEntry& file : *left)
       if (!file.is_directory) static_cast<void>(files_.remove(path + "/" + file.name));
   }
-}
-
-bool PartitionSet::may_have_files(PartitionId id) const {
-  const auto same = [id](const auto& grave) { return grave->partition->id() == id; };
-  return find(id) != nullptr || std::ranges::any_of(graves_, same);
 }
 
 // The partition id makes the name unique, and the topic name makes it readable.

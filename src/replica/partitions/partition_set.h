@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,8 +47,13 @@ class PartitionSet {
                                         const store::PartitionState& state);
   // Creates an empty partition without any file I/O.
   Partition& create(const PartitionIdentity& identity);
-  // Deletes the partition. Its files are removed once a checkpoint covers index `at`.
-  void remove(PartitionId id, Index at);
+  // Deletes the partition. Its files are removed once a checkpoint covers index `at`. Without an index, they
+  // stay for the child of a split.
+  void remove(PartitionId id, std::optional<Index> at);
+  // Returns true if the partition was deleted and may still use or remove its files.
+  [[nodiscard]] bool is_being_deleted(PartitionId id) const;
+  // Returns true if the files that stay for a child have I/O in flight.
+  [[nodiscard]] bool uses_files_of_child() const;
   // Reports the error to the fetch waiters of all partitions, and unregisters them.
   void fail_waiters(Errc code);
 
@@ -60,14 +66,13 @@ class PartitionSet {
   [[nodiscard]] bool idle() const;
   // Returns true if a deleted partition is waiting for a checkpoint.
   [[nodiscard]] bool deletion_awaits_checkpoint(Index checkpointed) const;
-  // Removes the files of partitions that are not in this set. The call blocks.
-  void remove_unclaimed_files();
+  // Removes the files of partitions that are not in this set or in `kept`, which is sorted. The call blocks.
+  void remove_unclaimed_files(const std::vector<PartitionId>& kept = {});
 
  private:
   struct DeletedPartition;
 
   Partition& add(const PartitionIdentity& identity, std::unique_ptr<store::PartitionLog> log);
-  [[nodiscard]] bool may_have_files(PartitionId id) const;
   [[nodiscard]] std::string directory_of(const PartitionIdentity& identity) const;
   [[nodiscard]] store::Options store_options(const PartitionIdentity& identity) const;
 

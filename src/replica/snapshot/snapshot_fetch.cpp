@@ -10,6 +10,7 @@
 #include "../members/repair.h"
 #include "../partitions/compactor.h"
 #include "../raft_group_state.h"
+#include "../split/splitter.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::replica {
@@ -94,7 +95,7 @@ std::uint32_t SnapshotFetch::do_work(Nanos now) {
       return 1;
     case Phase::draining:
       if (!group_.segments.idle() || !neighbours_.checkpointer.idle() || group_.log.resetting() ||
-          neighbours_.repair->reading() || !files_are_idle())
+          neighbours_.repair->reading() || !files_are_idle() || neighbours_.splitter.precedes(checkpoint_))
         return 0;
       checkpoint_.through <= group_.commit ? give_up(kCaughtUp) : begin_records();
       return 1;
@@ -136,6 +137,7 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
     return give_up("the leader's checkpoint cannot be decoded");
   }
   checkpoint_ = std::move(*decoded);
+  checkpoint_.drop_child_partitions();
   state_ = std::vector<std::byte>();
   if (group_.context.is_injected(InjectedBug::compaction_not_reported)) {
     for (CheckpointPartition& record : checkpoint_.partitions) record.state.compacted_until = Offset(0);
@@ -365,6 +367,7 @@ void SnapshotFetch::install() {
   }
   group_.derived_state.producers().raise_ids_given(checkpoint_.producer_ids);
   group_.partitions.highest_id().raise_to(checkpoint_.partition_max);
+  neighbours_.splitter.install(checkpoint_);
   neighbours_.checkpointer.install(checkpoint_.through, checkpoint_.through_term, checkpoint_.configuration);
 }
 

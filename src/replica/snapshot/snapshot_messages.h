@@ -27,6 +27,7 @@ inline constexpr std::uint16_t kMemberClock =
 // Kinds 11 and 12 belong to the datagram path of the peer module.
 inline constexpr std::uint16_t kCopyLimitsRequest = 13;  // no payload
 inline constexpr std::uint16_t kCopyLimits = 14;
+inline constexpr std::uint16_t kSplitPrepared = 15;  // no payload; the tag is the id of the child
 inline constexpr std::uint16_t kFirstKindAbove = 64;
 
 // The values of a kLeadRequest's tag. They give the reason why a follower requests leadership.

@@ -9,12 +9,14 @@ class Checkpointer;
 class Compactor;
 class Peers;
 class Repair;
+class Splitter;
 class Applier;
 
 struct SnapshotNeighbours {
   Applier& applier;
   Checkpointer& checkpointer;
   const Compactor& compactor;
+  Splitter& splitter;
   const std::unique_ptr<Repair>& repair;
   const std::unique_ptr<Peers>& peers;
 };

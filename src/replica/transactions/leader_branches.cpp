@@ -170,6 +170,19 @@ void LeaderBranches::committed(const BranchEntry& entry) {
                        .group = context_.options.id,
                        .writer = entry.writer,
                        .number = entry.number});
+  // The child may have inherited the branch before the coordinator knew of the child.
+  const RaftGroupId child = context_.lineage.split.child;
+  if (child != RaftGroupId(0) && child >= context_.splits_finished_below &&
+      !context_.is_injected(InjectedBug::confirm_omits_child))
+    messages_.back().relatives = {child};
+}
+
+bool LeaderBranches::has_joined_all_before(Index index) const {
+  return std::ranges::all_of(committed_.open(), [&](const auto& entry) {
+    const Live* const live = find_open(entry.first);
+    return entry.second.begun >= index ||
+           (live != nullptr && live->begun == entry.second.begun && live->joined);
+  });
 }
 
 void LeaderBranches::close(Live& branch, txn::Verdict verdict) {
@@ -187,7 +200,7 @@ void LeaderBranches::close(Live& branch, txn::Verdict verdict) {
 bool LeaderBranches::write_markers(Live& branch) {
   for (; !branch.partitions.empty(); branch.partitions.erase(branch.partitions.begin())) {
     Partition* const partition = partitions_.find(*branch.partitions.begin());
-    if (partition == nullptr) continue;
+    if (partition == nullptr || partition->leaving()) continue;  // the child writes its own markers
     std::array<std::byte, kMarkerBytesMax> buffer{};
     const ByteView marker =
         build_marker(buffer, *partition, log_.term(), branch.writer.owner, context_.present());
@@ -213,6 +226,7 @@ std::vector<txn::Message> LeaderBranches::take_messages(Nanos now) {
     join.branch = branch.begun;
     join.term = log_.term();
     join.join_request_id = ++requests_;
+    if (!context_.is_injected(InjectedBug::join_omits_ancestors)) join.relatives = context_.lineage.ancestors;
     std::ranges::copy_n(branch.partitions.begin(),
                         static_cast<std::ptrdiff_t>(std::min(branch.partitions.size(), join.kPartitionsMax)),
                         std::back_inserter(join.partitions));

@@ -58,6 +58,10 @@ class LeaderBranches final : public Participant {
   // confirmation for that coordinator.
   void committed(const BranchEntry& entry);
 
+  // Returns true if the coordinators have confirmed every branch that began before `index` and whose end is
+  // not committed.
+  [[nodiscard]] bool has_joined_all_before(Index index) const;
+
   void begin_leadership();
   void lose_leadership();
 

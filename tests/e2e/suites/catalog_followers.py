@@ -30,7 +30,7 @@ def a_cluster_grows_to_nine_nodes_and_gives_up_its_first_ones(context: Context) 
     join(context, cluster)
     join(context, cluster)
     esctl.fails(FAILURE, "at most seven replicas", "cluster", "move", "1", "--all")
-    esctl.fails(FAILURE, "before the eighth node", "cluster", "raft-groups", "6")
+    esctl.fails(FAILURE, "use esctl cluster split", "cluster", "raft-groups", "6")
     move(cluster, esctl, 0, 8, 9, 7)
     move(cluster, esctl, 1, 3, 4, 9)
     for node in (cluster[3], cluster[8]):  # the configuration of node 3 lacks the controller

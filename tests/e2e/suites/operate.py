@@ -194,6 +194,7 @@ RESULTS: dict[str, tuple[Callable[[Operator], object], object]] = {
     "Replace a node": (Operator.voters, [1, 2, 4]),
     "Add Raft groups": (Operator.groups_that_serve, 5),
     "Move a Raft group": (Operator.voters, [1, 2, 4]),
+    "Split a Raft group": (Operator.groups_that_serve, 6),
     MAJORITY_LOST: (Operator.voters, [1, 2, 4]),
     ALL_LOST: (Operator.voters, [1, 2, 4]),
     "Grow a single node": (Operator.voters, [1, 2, 3]),

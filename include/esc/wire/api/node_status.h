@@ -130,9 +130,13 @@ struct NodeStatusResponse {
     Array<std::int32_t> placed_nodes{};
     Array<std::int32_t> former_nodes{};  // the nodes before the move in progress; empty if there is none
     std::int64_t stored_bytes = -1;      // the size of the replica's records; -1 if not reported
+    std::int32_t split_from = -1;  // the parent, while the split that creates this Raft group is unfinished
 
-    // Returns false for a Raft group that was added and still waits until every node has opened it.
-    [[nodiscard]] bool has_started() const { return term > 0 || !voters.empty() || is_moved(); }
+    // Returns false for a Raft group that was added and still waits until every node has opened it, and for
+    // a child that its split has yet to create.
+    [[nodiscard]] bool has_started() const {
+      return term > 0 || !voters.empty() || (is_moved() && split_from < 0);
+    }
     // Returns true if some nodes may have no replica, or only a part of it.
     [[nodiscard]] bool is_moved() const { return absent || !placed_nodes.empty() || !former_nodes.empty(); }
 
@@ -167,6 +171,7 @@ struct NodeStatusResponse {
       field(9, "placed_nodes", self.placed_nodes, {.since = 0});
       field(10, "former_nodes", self.former_nodes, {.since = 0});
       field(11, "stored_bytes", self.stored_bytes, {.since = 0});
+      field(12, "split_from", self.split_from, {.since = 0});
     }
   };
 

@@ -1,0 +1,41 @@
+// SplitRaftGroup (key 20011), version 0, is a private API with which `esctl cluster split` passes partitions
+// of a Raft group to a new one. Any node accepts it and responds when the catalog has the split. The replicas
+// split afterward.
+#pragma once
+
+#include "esc/wire/api.h"
+#include "esc/wire/error_code.h"
+#include "esc/wire/field.h"
+#include "esc/wire/types.h"
+
+namespace esc::wire {
+
+struct SplitRaftGroupRequest {
+  static constexpr ApiKey kApi = ApiKey::split_raft_group;
+  static constexpr bool kIsRequest = true;
+
+  std::int32_t parent = 0;
+  std::int32_t child = 0;  // the current number of Raft groups, so that a retry cannot split twice
+  Array<String> topics{};  // the topics to pass; empty selects half of each topic
+
+  static void describe(auto& field, auto& self) {
+    field("parent", self.parent);
+    field("child", self.child);
+    field("topics", self.topics);
+  }
+};
+
+struct SplitRaftGroupResponse {
+  static constexpr ApiKey kApi = ApiKey::split_raft_group;
+  static constexpr bool kIsRequest = false;
+
+  ErrorCode error_code = ErrorCode::none;
+  String error_message{};
+
+  static void describe(auto& field, auto& self) {
+    field("error_code", self.error_code);
+    field("error_message", self.error_message);
+  }
+};
+
+}  // namespace esc::wire
