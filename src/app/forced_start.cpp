@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <map>
-#include <random>
 #include <vector>
 
 #include "data_directory.h"
@@ -128,7 +127,6 @@ Result<std::vector<replica::ReplicaLocation>> places_of(io::Files& files, const 
     place.came_later = false;  // a Raft group that has been moved never bootstraps
     place.settled_term = moved->second.settled.term;
     place.starts_empty = arguments.starts_empty;
-    place.seed = std::random_device()();
   }
   return places;
 }

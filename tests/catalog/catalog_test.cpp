@@ -441,7 +441,10 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
       {command::BeginMove{RaftGroupId(2), {NodeId(5)}, {NodeId(1), NodeId(3)}, {NodeId(4)}},
        CatalogBytes()(1, 15)(4, 2)(4, 1)(4, 5)(4, 2)(4, 1)(4, 3)(4, 1)(4, 4)},
       {command::SettleMembers{RaftGroupId(2), Index(9), {Term(3), Index(40), {77}}, true},
-       CatalogBytes()(1, 16)(4, 2)(8, 9)(8, 3)(8, 40)(4, 1)(8, 77)(1, 1)}};
+       CatalogBytes()(1, 16)(4, 2)(8, 9)(8, 3)(8, 40)(4, 1)(8, 77)(1, 1)},
+      {command::BeginSplit{{RaftGroupId(1), RaftGroupId(3), {PartitionId(9)}}, {.groups = 4, .later = 2}},
+       CatalogBytes()(1, 17)(4, 1)(4, 3)(4, 1)(4, 9)(4, 4)(4, 2)},
+      {command::FinishSplit{RaftGroupId(3)}, CatalogBytes()(1, 18)(4, 3)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   for (const auto& [command, bytes] : commands) {
     EXPECT_EQ(encode(command), bytes.out) << command.index();

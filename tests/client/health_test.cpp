@@ -74,7 +74,8 @@ class Cluster {
       for (std::size_t g = 0; g < node.groups.size(); ++g) {
         node.groups[g].peers = node.peers[g];
         node.groups[g].linked = node.linked[g];
-        if (!node.blank) node.groups[g].voters = voters_.empty() ? all_ : voters_;
+        if (!node.blank && node.groups[g].split_from < 0)
+          node.groups[g].voters = voters_.empty() ? all_ : voters_;
       }
       node.status.groups = node.groups;
       words.push_back(
@@ -113,8 +114,10 @@ TEST(Health, of_three_nodes_that_are_well_any_one_may_be_stopped) {
 
 TEST(Health, a_child_that_is_not_created_yet_is_only_a_note) {
   Cluster cluster;
-  for (const std::int32_t node : {1, 2, 3})
+  for (const std::int32_t node : {1, 2, 3}) {
     cluster.group(node, 2) = {.group_id = 2, .absent = true, .split_from = 1};
+    cluster.status(node).topics = 0;
+  }
   const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.unhealthy) + text_of(health.degraded), "");
   EXPECT_EQ(text_of(health.notes), "Raft group 1 is being split: see esctl cluster placement\n");

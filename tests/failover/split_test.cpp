@@ -43,12 +43,12 @@ class RaftGroupSplit : public ReplicaMove {
   void outrun_wal() {
     await_child_leader();
     const Index split = leader().group(group())->core().last_index();
-    for (int topic = 0; leader().group(group())->core().log().snapshot_index() <= split; ++topic) {
-      ASSERT_LT(topic, 100);
-      const std::string name = "filler-" + std::to_string(topic);
-      ASSERT_EQ(client().await(client().create_topic(node(1), name, 2)).outcome, kSuccess);
+    const std::string filler(escsim::kDiary);  // the fixture does not check its records
+    ASSERT_EQ(client().await(client().create_topic(node(1), filler, 2)).outcome, kSuccess);
+    for (int round = 0; leader().group(group())->core().log().snapshot_index() <= split; ++round) {
+      ASSERT_LT(round, 100);
       for (const std::int32_t index : {0, 1})
-        client().await(client().produce(leader(), {name, index}, 8 * kKiB));
+        client().await(client().produce(leader(), {filler, index}, 8 * kKiB));
       cluster().run_for(250 * kMillisecond);
     }
   }

@@ -13,19 +13,22 @@ namespace {
 struct Rejected : testing::Test {
   // Both sides say why, and neither link comes up.
   void expect_refused(const LinkOptions& low_options, const LinkOptions& high_options,
-                      const std::string& cause, const std::string& fix) {
+                      const std::string& cause, const std::string& fix, Nanos quick_retries_for = 0) {
     Node& low = world.add(low_options);
     Node& high = world.add(high_options);
     World::introduce(low, high);
     ASSERT_TRUE(world.run_until([&] {
       return low.links->stats().handshake_failures > 0 && high.links->stats().handshake_failures > 0;
     }));
+    if (quick_retries_for > 0) world.run_for(quick_retries_for);
+    const std::uint64_t quick_dials = quick_retries_for > 0 ? low.links->stats().dials : 0;
+    EXPECT_LE(quick_dials, 8u);
     world.run_for(600 * kMillisecond);
     EXPECT_TRUE(low.handler.events.empty());
     EXPECT_TRUE(high.handler.events.empty());
     for (const std::string who : {"node1", "node2"})
       EXPECT_EQ(lines_with({who, "peer_refused", cause, fix}), 1u) << who << ": " << world.log();
-    EXPECT_LE(low.links->stats().dials, 4u) << "an operator must act: no hurry";
+    EXPECT_LE(low.links->stats().dials - quick_dials, 4u) << "an operator must act: no hurry";
   }
   std::size_t lines_with(const std::vector<std::string>& words) {
     std::size_t count = 0;
@@ -97,7 +100,9 @@ TEST_F(Rejected, no_common_version) {
 TEST_F(Rejected, a_wrong_group) {
   LinkOptions other = World::options(2);
   other.group = RaftGroupId(4);
-  expect_refused(World::options(1), other, "has not opened this Raft group", "esctl cluster raft-groups");
+  // The peer may be about to open the child of a split, so the first retries are quick.
+  expect_refused(World::options(1), other, "has not opened this Raft group", "esctl cluster raft-groups",
+                 600 * kMillisecond);
 }
 
 LinkOptions with_groups(std::uint32_t self, std::uint16_t groups, bool settled) {

@@ -77,7 +77,9 @@ void Host::observe_members(const replica::RaftGroup& group, Seen& seen) {
     world_.model.fail(fmt::format("{} changes the members of Raft group {} by an outdated placement", name_,
                                   group.id().value()));
   }
-  if (newest > Index(0) && group.leading())
+  // The child of a split has a placement even if it is on all nodes, of which the operator may leave one.
+  const bool may_shrink = world_.scenario.nodes_change && world_.scenario.move_every == 0;
+  if (newest > Index(0) && group.leading() && !may_shrink)
     world_.model.committed_members(group.id(), core.commit_index(),
                                    core.configurations().in_force_at(core.commit_index()));
 }

@@ -231,8 +231,6 @@ Scenario with_splits(std::uint64_t seed, std::uint32_t nodes) {
   s.groups = first + s.later_groups;
   s.frame_arena_bytes *= s.groups;
   s.splits = true;
-  // A split waits for a move while the clients still write, so the new replica must be able to catch up.
-  if (s.move_every > 0) s.retain_bytes = std::max<std::uint64_t>(s.retain_bytes, 512 * kKiB);
   s.automatic_group_count = false;
   s.grows_after = 0;
   s.partitions = std::max(s.partitions, 4);

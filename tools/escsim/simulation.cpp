@@ -331,7 +331,8 @@ std::string Simulation::unhealed() const {
   if (!admin_.quiet()) return "the topic does not exist";
   if (operator_ != nullptr && !operator_->quiet()) return "the operator is not done";
   if (upgrader_ != nullptr && !upgrader_->quiet()) return "the upgrade is not finalized";
-  if (adder_ != nullptr && !adder_->quiet()) return "the Raft groups have not been added";
+  if (adder_ != nullptr && !adder_->quiet() && !scenario_.splits)
+    return "the Raft groups have not been added";
   if (tenant_ != nullptr && tenant_->changes() <= changes_at_heal_)
     return "the temporary topic does not change";
   if (configurer_ != nullptr && !configurer_->quiet())
@@ -351,6 +352,8 @@ std::string_view Simulation::unfinished() const {
   if (std::ranges::any_of(producers_, busy)) return "a producer waits for a response";
   if (std::ranges::any_of(members_, busy)) return "a member of the consumer group waits for a response";
   if (busy(replica_mover_)) return "a request to move a Raft group has no response";
+  // A split needs all replicas in sync, and with a short WAL a replica may catch up only without load.
+  if (busy(adder_)) return "the Raft groups have not been split";
   if (busy(watcher_)) return "a request for consumer lag has no response";
   if (busy(keeper_)) return "the producer of the compacted topic is not done";
   if (busy(diarist_)) return "expired records are not deleted";

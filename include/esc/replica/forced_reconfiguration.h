@@ -26,10 +26,9 @@ struct ReplicaLocation {
   std::string data_directory;  // the Raft group's directory
   wal::Options wal;            // the WAL options that the node uses (directory and identity)
   bool came_later = false;     // the Raft group was added after cluster bootstrap and may never have started
-  // The remaining fields apply to a Raft group that has been moved.
+  // The next two fields apply to a Raft group that has been moved.
   Term settled_term{};        // the term of its settled members, which the new history must exceed
   bool starts_empty = false;  // the operator wants an empty replica to begin a new history
-  std::uint64_t seed = 0;     // random; for the incarnation of a replica that `starts_empty` creates
 };
 
 struct ReconfigurationReport {

@@ -60,7 +60,7 @@ void finish_delete(Broker& broker, Request& request) {
 void visit(DeletePart& call, DeleteItem& item) {
   replica::RaftGroup& group = *item.replica;
   const replica::Partition* partition = group.find(item.partition);
-  item.code = check_reader(group, partition != nullptr && group.knows_log_ends(), -1);
+  item.code = check_reader(group, partition != nullptr, -1);
   if (item.code != wire::ErrorCode::none) return;
   if (!item.deletes) {  // deletion could remove the latest value of a key
     item.code = wire::ErrorCode::policy_violation;

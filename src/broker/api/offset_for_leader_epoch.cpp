@@ -58,7 +58,7 @@ void finish_epochs(Broker& broker, Request& request) {
 void visit(EpochPart&, EpochItem& item) {
   const replica::RaftGroup& group = *item.replica;
   const replica::Partition* partition = group.find(item.partition);
-  item.code = check_reader(group, partition != nullptr && group.knows_log_ends(), item.current_epoch);
+  item.code = check_reader(group, partition != nullptr, item.current_epoch);
   if (item.code == wire::ErrorCode::none) item.found = group.end_of_epoch(*partition, item.epoch);
 }
 

@@ -262,7 +262,7 @@ std::uint64_t inspect_item(CoreContext& context, const FetchCall& call, FetchIte
   item.log_start = bounds.log_start;
   item.until = call.reader == replica::Readers::of_committed ? item.last_stable : item.high_watermark;
   // A follower waits for an offset that it does not have yet.
-  if (item.offset < item.log_start || (item.offset > item.high_watermark && item.replica->knows_log_ends())) {
+  if (item.offset < item.log_start || (item.offset > item.high_watermark && item.replica->leading())) {
     item.code = out_of_range(*item.replica);
     return 0;
   }

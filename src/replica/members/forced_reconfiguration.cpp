@@ -85,8 +85,8 @@ Result<IncarnationFile> replace_awaited(io::Files& files, const ReplicaLocation&
     if (Status status = files.make_directories(path_in(place.data_directory)); !status)
       return std::unexpected(std::move(status.error()));
   }
-  Prng prng(place.seed);
-  return IncarnationFile{.incarnation = draw_incarnation(prng), .pledged = {}, .lost = true};
+  // The start draws the actual incarnation.
+  return IncarnationFile{.incarnation = raft::Incarnation(1), .pledged = {}, .lost = true};
 }
 
 }  // namespace

@@ -71,6 +71,13 @@ std::pair<std::string_view, std::string_view> explain_wait(const RaftGroupOption
           "start the cluster's nodes and run esctl node add; look for peer_* messages in the server log"};
 }
 
+bool empty_start_is_requested(io::Files& files, const std::string& path) {
+  const auto bytes = io::read_whole_file(files, path, kIncarnationFileBytesMax);
+  if (!bytes) return false;
+  const auto file = decode_incarnation_file(*bytes, path);
+  return file && file->reconfiguration.starts_empty;
+}
+
 }  // namespace
 
 void encode(const MemberStatus& status, bool with_starts, std::vector<std::byte>& out) {
@@ -126,7 +133,8 @@ Status Membership::open(const Found& found) {
   auto exists = files.exists(path);
   if (!exists) return std::unexpected(std::move(exists.error()));
   const bool is_injected = group_.context.is_injected(InjectedBug::damage_keeps_incarnation);
-  if (*exists && (!found.log_created || is_injected)) {
+  // `--start-empty` creates no WAL for a replica that was still awaited.
+  if (*exists && (!found.log_created || is_injected || empty_start_is_requested(files, path))) {
     auto bytes = io::read_whole_file(files, path, kIncarnationFileBytesMax);
     if (!bytes) return std::unexpected(std::move(bytes.error()));
     auto decoded = decode_incarnation_file(*bytes, path);
