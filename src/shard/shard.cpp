@@ -50,7 +50,14 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, Node& node, obs::LogSo
   route_groups();
 }
 
-Shard::~Shard() = default;
+// After a failure, peer connections may still be in transit between the cores.
+Shard::~Shard() {
+  const auto drop = [](CoreId, const Message& message) {
+    if (message.kind == MessageKind::peer) std::default_delete<PeerHandoff>()(message.visit);
+  };
+  mesh_.drain(options_.core, UINT32_MAX, drop);
+  for (const auto& [to, message] : outbox_) drop(to, message);
+}
 
 // --- the mesh -----------------------------------------------------------------------------------------
 
