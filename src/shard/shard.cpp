@@ -53,7 +53,9 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, Node& node, obs::LogSo
 // After a failure, peer connections may still be in transit between the cores.
 Shard::~Shard() {
   const auto drop = [](CoreId, const Message& message) {
-    if (message.kind == MessageKind::peer) std::default_delete<PeerHandoff>()(message.visit);
+    if (message.kind != MessageKind::peer) return;
+    const std::unique_ptr<PeerHandoff> visit(message.visit);
+    tls::TlsTransport::abandon(visit->socket);
   };
   mesh_.drain(options_.core, UINT32_MAX, drop);
   for (const auto& [to, message] : outbox_) drop(to, message);

@@ -47,6 +47,10 @@ Result<std::uint16_t> TlsTransport::listen(const std::string& host, std::uint16_
   return inner_.listen(host, port, *acceptors_.back());
 }
 
+void TlsTransport::abandon(io::AcceptedSocket socket) {
+  const std::unique_ptr<Handover> handover = Handover::unwrap(socket);
+}
+
 std::expected<io::ConnectionId, Errc> TlsTransport::adopt(io::AcceptedSocket socket,
                                                           io::TransportHandler& handler,
                                                           std::uint32_t silence_ms) {

@@ -43,6 +43,10 @@ class TlsTransport final : public io::Transport {
   TlsTransport(const TlsTransport&) = delete;
   TlsTransport& operator=(const TlsTransport&) = delete;
 
+  // Frees the state of a connection that no transport will adopt. The socket stays open, so call it
+  // only when the process is about to exit.
+  static void abandon(io::AcceptedSocket socket);
+
   [[nodiscard]] const LinkSecurity& security() const { return security_; }
 
   [[nodiscard]] Result<std::uint16_t> listen(const std::string& host, std::uint16_t port,
