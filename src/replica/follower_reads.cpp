@@ -22,7 +22,6 @@ void FollowerReads::update(Nanos now) {
 
 bool FollowerReads::allowed() const {
   if (group_.context.is_injected(InjectedBug::lagging_follower_serves)) return true;
-  if (group_.leading && group_.context.splitting) return false;  // see RaftGroup::knows_log_ends()
   return caught_up_at_.has_value() && !snapshots_.fetching() && !group_.context.failed;
 }
 

@@ -10,7 +10,7 @@ class FollowerFetch : public ClusterTest {
  protected:
   void SetUp() override {
     start(kSeeds[1], [](const Host& host, shard::ShardOptions& options) {
-      options.broker.rack = escsim::rack_of(host.number());
+      options.broker.rack = escsim::rack_of({}, host.number());
     });
     cluster().run_for(300 * kMillisecond);
     producer().stop();
@@ -19,7 +19,7 @@ class FollowerFetch : public ClusterTest {
   }
   // Fetches from `node` for a consumer in the rack of `near`.
   Request send(const Host& node, const Host& near, std::int64_t offset, std::int32_t wait_ms = 0) {
-    return client().fetch(node, partition(), offset, escsim::rack_of(near.number()), wait_ms);
+    return client().fetch(node, partition(), offset, escsim::rack_of({}, near.number()), wait_ms);
   }
   Response read(const Host& node, const Host& near, std::int64_t offset, std::int32_t wait_ms = 0) {
     return client().await(send(node, near, offset, wait_ms));
@@ -83,7 +83,7 @@ TEST_F(FollowerFetch, an_isolated_follower_stops_serving_and_the_leader_serves_i
   block_to(near);
   cluster().run_for(200 * kMillisecond);
   KafkaClient other(cluster());
-  const std::string rack = escsim::rack_of(near.number());
+  const std::string rack = escsim::rack_of({}, near.number());
   EXPECT_EQ(other.await(other.fetch(leader(), partition(), 0, rack)).offset, end_);
   EXPECT_EQ(client().await(waiting).outcome, kNotServed);
   EXPECT_LE(waiting->received_at - waiting->sent_at, 1500 * kMillisecond);

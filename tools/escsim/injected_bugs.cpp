@@ -237,7 +237,7 @@ template <auto kInjectedBug>
 constexpr InjectedBug of_splits(std::string_view name, std::string_view what, std::uint32_t seeds,
                                 std::string_view sign = {}) {
   InjectedBug injected_bug = of_moves<kInjectedBug>(name, what, seeds, sign);
-  injected_bug.transactions = true;
+  injected_bug.transactions = sign.empty();  // the other bugs need no transactions, which slow a seed down
   injected_bug.age = Age::splits;
   return injected_bug;
 }

@@ -86,7 +86,8 @@ template <class Topics>
   if (leader_epoch != -1 && leader_epoch < epoch) return wire::ErrorCode::fenced_leader_epoch;
   if (leader_epoch > epoch) return wire::ErrorCode::unknown_leader_epoch;
   // A missing partition is one that the leader has yet to create, so it gets the same retriable error.
-  const bool serves = group.knows_log_ends() || (accepts_follower && group.serves_as_follower());
+  const bool serves =
+      group.leading() ? group.knows_log_ends() : accepts_follower && group.serves_as_follower();
   if (!serves || !has_partition) return wire::ErrorCode::not_leader_or_follower;
   return wire::ErrorCode::none;
 }

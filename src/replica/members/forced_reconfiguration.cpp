@@ -77,7 +77,9 @@ Result<LogEnd> read_end(io::Files& files, const ReplicaLocation& place,
 
 // Prepares an empty replica in place of a child that its split will never create.
 Result<IncarnationFile> replace_awaited(io::Files& files, const ReplicaLocation& place) {
-  if (const auto begun = files.exists(Checkpointer::path(place.data_directory)); !begun || *begun) {
+  const auto begun = files.exists(Checkpointer::path(place.data_directory));
+  if (!begun) return std::unexpected(begun.error());
+  if (*begun) {
     return fail(Errc::invalid_argument,
                 rejection(place, "this node has the data; start the node to complete the split"));
   }
