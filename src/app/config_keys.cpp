@@ -419,6 +419,11 @@ void add_topic_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(number(ESC_KEY(topics.default_partitions), KeyKind::count, 1, 10'000,
                         "Default number of partitions of a new topic."));
   keys.push_back(
+      number(ESC_KEY(topics.default_replication_factor), KeyKind::count, 0, 5,
+             "Number of replicas of each partition: 3 or 5. With the value 0, every node has every "
+             "partition. The cluster stores the value once all nodes have the same one. To change it later, "
+             "run esctl balance --replicas."));
+  keys.push_back(
       unlimited(duration(ESC_KEY(topics.retention_ms), kMillisecond, 1'000,
                          std::numeric_limits<std::int64_t>::max() / kMillisecond,
                          "Default retention time. The node deletes older records in whole segments.")));

@@ -12,6 +12,7 @@
 #include "esc/app/config.h"
 #include "esc/auth/user_group.h"
 #include "esc/base/bytes.h"
+#include "esc/catalog/replication_factor.h"
 #include "esc/io/own_addresses.h"
 #include "own_address.h"
 
@@ -125,6 +126,11 @@ void check_messages(const Config& config, Problems& problems) {
     problems.push_back(
         fmt::format("tuning.limits.connection_bytes_max = {}: one request (request_bytes_max {}) must fit",
                     size(tuning.limits.connection_bytes_max), size(tuning.limits.request_bytes_max)));
+  }
+  if (const std::uint32_t factor = config.topics.default_replication_factor;
+      factor != 0 && !catalog::is_replication_factor(factor)) {
+    problems.push_back(fmt::format(
+        "topics.default_replication_factor = {}: must be 3 or 5, or 0 for a replica on every node", factor));
   }
   if (config.topics.default_partitions > tuning.limits.partitions_max) {
     problems.push_back(

@@ -110,9 +110,12 @@ replica::RaftGroupOptions group_options(const Config& config, const NodeIdentity
   replica::RaftGroupOptions group;
   group.node = config.node.id;
   // A node that joins has no initial voters, so it waits until the cluster adds it. A cluster that is too
-  // large for one Raft group can only have grown from a smaller one.
-  if (!config.cluster.join && config.cluster.nodes.size() <= raft::kVotersMax) {
-    for (const ClusterNode& node : config.cluster.nodes) group.members.voters.push_back(node.id);
+  // large for one Raft group needs a replication factor, and bootstraps on its first nodes.
+  const std::vector<ClusterNode>& nodes = config.cluster.nodes;
+  if (!config.cluster.join &&
+      (nodes.size() <= raft::kVotersMax || config.topics.default_replication_factor != 0)) {
+    for (std::size_t i = 0; i < std::min(nodes.size(), raft::kVotersMax); ++i)
+      group.members.voters.push_back(nodes[i].id);
   }
   group.timeouts = {.heartbeat_interval = Nanos{tuning.raft.heartbeat_ms} * kMillisecond,
                     .election_timeout_min = Nanos{tuning.raft.election_min_ms} * kMillisecond,
@@ -178,6 +181,7 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   broker.principal_mappings = principal_mappings(config);
   broker.auto_create_topics = config.topics.auto_create;
   broker.default_partitions = static_cast<std::int32_t>(config.topics.default_partitions);
+  broker.replication_factor = static_cast<std::uint8_t>(config.topics.default_replication_factor);
   broker.topic_defaults = {config.topics.retention_ms, config.topics.retention_bytes,
                            static_cast<std::int64_t>(config.topics.segment_bytes),
                            static_cast<std::int64_t>(config.topics.max_message_bytes)};

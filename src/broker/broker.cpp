@@ -116,6 +116,10 @@ peer::Rpc& Broker::rpc() {
   return service_router_->rpc();
 }
 
+controller::BalanceStatus Broker::balance_status() const {
+  return controller_ == nullptr ? controller::BalanceStatus() : controller_->balance_status();
+}
+
 const catalog::NodeReport* Broker::report_of(NodeId node) const {
   return report_exchange_->reports().of(node);
 }

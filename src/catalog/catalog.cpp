@@ -9,7 +9,7 @@ namespace {
 
 // The catalog is saved in the lowest version that can represent it. Version 2 adds nodes. Version 3 adds
 // leader preferences, the Raft group count and dynamic settings. Version 4 adds users, ACLs and quotas.
-// Version 5 adds credential origins, user groups, logouts, placements and a split.
+// Version 5 adds credential origins, user groups, logouts, placements, draining nodes and a split.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;
@@ -68,6 +68,7 @@ CatalogChange Catalog::apply_change(command::SetOverrides command) {
 
 CatalogChange Catalog::apply_change(command::SetNodes command) {
   nodes_ = std::move(command.nodes);
+  std::erase_if(draining_, [this](NodeId node) { return !nodes_.stays(node); });
   return {.nodes = true};
 }
 
@@ -149,6 +150,8 @@ CatalogChange Catalog::apply_change(command::BeginMove command) {
   placement.former = std::move(command.former);
   placement.holders = std::move(command.holders);
   placement.since = applied_;
+  placement.reason = command.reason;
+  placement.moved_at = command.moved_at;
   std::erase_if(leader_preferences_,
                 [&](const LeaderPreference& each) { return each.group == command.group; });
   return {.replicas = true};
@@ -183,6 +186,11 @@ CatalogChange Catalog::apply_change(const command::FinishSplit& command) {
   return {.reassigned = true};
 }
 
+CatalogChange Catalog::apply_change(command::SetDraining command) {
+  draining_ = std::move(command.nodes);
+  return {};
+}
+
 void Catalog::add(Topic topic) {
   for (const PartitionAssignment& assignment : topic.partitions) note(assignment);
   partition_count_ += topic.partitions.size();
@@ -199,7 +207,8 @@ void Catalog::note(const PartitionAssignment& assignment) {
 void Catalog::save(std::vector<std::byte>& out) const {
   ByteWriter writer(out);
   const bool of_level_4 =
-      !logouts_.empty() || !placements_.empty() || std::ranges::any_of(users_, [](const auto& named) {
+      !logouts_.empty() || !placements_.empty() || !draining_.empty() ||
+      std::ranges::any_of(users_, [](const auto& named) {
         return named.second.origin != CredentialOrigin::unrecorded || !named.second.groups.empty();
       });
   const bool of_level_3 = !users_.empty() || !acls_.empty() || !quotas_.empty() || of_level_4;
@@ -234,6 +243,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
   }
   write_fields(writer, logouts_);
   write_fields(writer, placements_);
+  write_fields(writer, draining_);
   if (split_) write_fields(writer, *split_);
 }
 
@@ -254,6 +264,7 @@ Status Catalog::load(ByteView state) {
     add(read_fields<Topic>(reader));
   next_partition_id_ = std::max(next_partition_id_, next);
   nodes_ = {};
+  draining_.clear();
   leader_preferences_.clear();
   placements_.clear();
   settings_.clear();
@@ -286,6 +297,7 @@ Status Catalog::load(ByteView state) {
       logouts_.insert(std::move(each));
     for (auto& each : read_fields<std::vector<std::pair<RaftGroupId, Placement>>>(reader))
       placements_.insert(std::move(each));
+    draining_ = read_fields<std::vector<NodeId>>(reader);
     if (!reader.at_end()) split_ = read_fields<Split>(reader);
   }
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint cannot be decoded");

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "esc/catalog/placement.h"
+#include "esc/catalog/replication_factor.h"
 
 namespace esc::catalog {
 namespace {
@@ -24,6 +25,17 @@ std::string min_insync_problem(const Catalog& catalog, const NodeOptions& option
     }
   }
   return {};
+}
+
+// The planner would undo any other number of replicas.
+std::string count_problem(const Catalog& catalog, const NodeOptions& options, const MoveReplicas& move) {
+  const std::vector<std::uint32_t> partitions = count_partitions(catalog, options);
+  if (move.group.value() >= partitions.size()) return {};  // a forced reconfiguration has lost its split
+  const std::size_t wanted = wanted_replicas(catalog, options, move.group, partitions[move.group.value()]);
+  if (wanted == 0 || wanted == (move.nodes.empty() ? staying_count(catalog, options) : move.nodes.size()))
+    return {};
+  return "the replication factor gives this Raft group " + std::to_string(wanted) +
+         " replicas; list that many nodes, or run esctl balance --replicas";
 }
 
 bool has_replica_outside(const ClusterReports& reports, const LedGroup& led) {
@@ -51,26 +63,43 @@ std::string move_problem(const Catalog& catalog, const NodeOptions& options, con
   const NodeList listed = nodes_of(catalog, options);
   if ((move.nodes.empty() ? listed.nodes.size() : move.nodes.size()) > kReplicasMax)
     return "a Raft group can have at most seven replicas; list three to seven nodes";
-  if (move.nodes.empty()) return {};
+  const bool is_manual = move.reason == MoveReason::manual;
+  if (std::string problem = is_manual ? count_problem(catalog, options, move) : "";
+      !problem.empty() || move.nodes.empty())
+    return problem;
   for (const NodeId node : move.nodes) {
     const std::string name = "node " + std::to_string(node.value());
     if (listed.find(node) == nullptr) return "there is no " + name + "; see esctl node list";
-    if (!listed.stays(node)) return name + " is being decommissioned; choose another node";
+    if (!listed.stays(node) || (is_manual && catalog.is_draining(node)))
+      return name + " is being decommissioned; choose another node";
     if (std::ranges::count(move.nodes, node) > 1) return name + " is listed more than once";
   }
   if (move.nodes.size() < kReplicasMin)
     return "a Raft group needs three replicas to tolerate a failure; list at least three nodes";
-  return min_insync_problem(catalog, options, move);
+  return is_manual ? min_insync_problem(catalog, options, move) : "";
 }
 
 std::optional<command::BeginMove> begin_move(const Catalog& catalog, const NodeOptions& options,
-                                             const MoveReplicas& move) {
+                                             const MoveReplicas& move, WallMs now) {
   const Placement* const known = catalog.placement(move.group);
   const std::vector<NodeId> replicas = replicas_of(catalog, nodes_of(catalog, options).nodes, move.group);
   const bool same_nodes = known == nullptr ? move.nodes.empty() : move.nodes == known->nodes;
   if (same_nodes && catalog.leader_preference(move.group) == nullptr) return std::nullopt;
-  return command::BeginMove{move.group, move.nodes,
-                            known != nullptr && known->moving() ? known->former : replicas, replicas};
+  return command::BeginMove{
+      move.group, move.nodes,  known != nullptr && known->moving() ? known->former : replicas,
+      replicas,   move.reason, now};
+}
+
+std::optional<command::BeginMove> pin_before_addition(const Catalog& catalog, const NodeOptions& options,
+                                                      std::span<const RaftGroupId> started, WallMs now) {
+  const std::size_t factor = replication_factor(catalog);
+  const auto group =
+      std::ranges::find_if(started, [&](RaftGroupId id) { return is_on_all_nodes(catalog, id); });
+  if (factor == 0 || group == started.end()) return std::nullopt;
+  std::vector<NodeId> nodes = replicas_of(catalog, listed_nodes(catalog, options), *group);
+  std::erase_if(nodes, [&](NodeId node) { return !catalog.nodes().stays(node); });
+  if (nodes.size() < factor || nodes.size() > kReplicasMax) return std::nullopt;
+  return begin_move(catalog, options, {*group, std::move(nodes), MoveReason::factor}, now);
 }
 
 // A deposed leader may have ended the move, a redirected move may never have ended, and a forced
@@ -106,7 +135,7 @@ std::string addition_problem(const Catalog& catalog, const NodeOptions& options)
   for (RaftGroupId id(0); id.value() < group_count(catalog, options).groups; ++id) {
     if (!is_on_all_nodes(catalog, id)) continue;
     return limit + " while Raft group " + std::to_string(id.value()) +
-           " is on all nodes; first place every Raft group on chosen nodes with esctl cluster move";
+           " is on all nodes; first set a replication factor with esctl balance --replicas 3";
   }
   return {};
 }
@@ -115,7 +144,9 @@ std::string removal_problem(const Catalog& catalog, NodeId node) {
   for (const auto& [group, placement] : catalog.placements()) {
     const std::string name = "Raft group " + std::to_string(group.value());
     if (has_node(placement.nodes, node))
-      return name + " is placed on this node; first move it with esctl cluster move";
+      return name +
+             " is placed on this node; first move it with esctl cluster move, or set a replication factor "
+             "with esctl balance --replicas 3";
     if (has_node(placement.holders, node))
       return name + " is being moved; wait until esctl cluster placement shows that the move has ended";
   }

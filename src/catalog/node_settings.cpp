@@ -7,6 +7,7 @@
 #include "esc/base/quantity.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
+#include "esc/catalog/replication_factor.h"
 #include "esc/catalog/setting_names.h"
 #include "esc/catalog/topic_keys.h"
 #include "esc/wire/api/group_lag.h"
@@ -21,6 +22,7 @@ constexpr std::int64_t kIdleMsMax = 31'536'000'000;  // a year
 constexpr std::int64_t kCountMax = 1'000'000;
 constexpr std::size_t kShownMax = 200;
 constexpr std::array<std::string_view, 2> kTruth = {"false", "true"};
+constexpr std::array<std::string_view, 2> kOffOrOn = {"off", "on"};
 constexpr std::array<std::string_view, 2> kCutOffWords = {"refuse", "serve"};
 constexpr std::array<std::string_view, 3> kAuthorizationModes = {"off", "observe",
                                                                  "on"};  // Indexed by AuthorizationMode.
@@ -47,6 +49,21 @@ constexpr std::array kNodeKeys = {
            .words = kTruth,
            .documentation = "Whether a topic is created automatically when a client first requests it"},
           [](NodeOptions& options) -> auto& { return options.auto_create_topics; }),
+    field({.name = kBalanceKey,
+           .file_key = {},
+           .type = ConfigType::string,
+           .words = kOffOrOn,
+           .documentation =
+               "With off, replicas move automatically only away from failed and decommissioned nodes"},
+          [](NodeOptions& options) -> auto& { return options.balances; }),
+    NodeKey{.name = kBalanceDelayKey,
+            .file_key = {},
+            .type = ConfigType::int64,
+            .min = 1'000,
+            .max = kIdleMsMax,
+            .get = [](const NodeOptions& options) { return options.balance_delay / kMillisecond; },
+            .set = [](NodeOptions& options, std::int64_t ms) { options.balance_delay = ms * kMillisecond; },
+            .documentation = "How long a problem must last before the cluster moves or splits a Raft group"},
     NodeKey{.name = "connections.max.idle.ms",
             .file_key = "tuning.limits.connection_idle_ms",
             .type = ConfigType::int64,
@@ -56,6 +73,11 @@ constexpr std::array kNodeKeys = {
             .set = [](NodeOptions& options,
                       std::int64_t value) { options.connection_idle = value * kMillisecond; },
             .documentation = "Idle connections are closed after this time; -1 disables the timeout"},
+    field({.name = kReplicationFactorKey,
+           .file_key = "topics.default_replication_factor",
+           .documentation = "Number of replicas of each partition. If it is not set, the cluster moves no "
+                            "replica by itself"},
+          [](NodeOptions& options) -> auto& { return options.replication_factor; }),
     field({.name = kCutOffKey,
            .file_key = {},
            .type = ConfigType::string,
@@ -198,6 +220,8 @@ Status set(const NodeKey& key, NodeOptions& options, std::string_view value) {
     for (const std::string_view word : key.words)
       accepted += (accepted.empty() ? "" : word == key.words.back() ? " or " : ", ") + std::string(word);
     if (!parsed) return reject_value(key.name, value, accepted);
+  } else if (key.name == kReplicationFactorKey) {
+    if (!is_replication_factor(parsed.value_or(0))) return reject_value(key.name, value, "3 or 5");
   } else if (!parsed || *parsed < key.min || *parsed > key.max) {
     return reject_value(key.name, value, whole_number(key.min, key.max));
   }
@@ -358,7 +382,9 @@ void take_settings(const NodeOptions& of_file, const Catalog& catalog, NodeOptio
 Result<Settings> change_node_settings(const NodeOptions& of_file, const Settings& before,
                                       const std::vector<ConfigChange>& changes, bool replaces_all) {
   Settings after = before;
-  if (replaces_all) std::erase_if(after, [](const auto& setting) { return !is_about_access(setting.first); });
+  std::erase_if(after, [replaces_all](const auto& setting) {
+    return replaces_all && !is_about_access(setting.first) && setting.first != kReplicationFactorKey;
+  });
   NodeOptions checked = of_file;
   for (const ConfigChange& change : changes) {
     std::optional<std::string> value;

@@ -3,6 +3,7 @@
 #include "esc/base/text.h"
 #include "esc/catalog/placement.h"
 #include "esc/catalog/raft_group_sizing.h"
+#include "esc/catalog/replication_factor.h"
 
 namespace esc::catalog {
 namespace {
@@ -15,20 +16,22 @@ bool is_nearly_full(const ReportedDisk& disk) {
 }
 
 // A split cannot be canceled and needs every voter to finish, so it begins only if all of them work.
-std::string replicas_problem(const Catalog& catalog, const NodeOptions& options,
-                             const ClusterReports& reports, RaftGroupId parent) {
+Status check_replicas(const Catalog& catalog, const NodeOptions& options, const ClusterReports& reports,
+                      RaftGroupId parent) {
   const Placement* const known = catalog.placement(parent);
   const Placement placement = known == nullptr ? Placement() : *known;
-  if (placement.moving()) return "it is being moved; wait until the move has ended";
+  if (placement.moving()) return fail(Errc::busy, "it is being moved; wait until the move has ended");
   const LedGroup* const led = newest_report(reports, parent);
-  if (led == nullptr) return "it has no leader; see esctl cluster status";
+  if (led == nullptr) return fail(Errc::busy, "it has no leader; see esctl cluster status");
   for (const NodeId node : placed_nodes(placement, listed_nodes(catalog, options))) {
     const std::string name = "node " + std::to_string(node.value());
     const auto report = reports.find(node);
+    if (report != reports.end() &&
+        (is_nearly_full(report->second.data_disk) || is_nearly_full(report->second.wal_disk)))
+      return fail(Errc::no_space,
+                  name + " has less than 512 MiB of free disk space; delete data or add space");
     if (report == reports.end() || std::ranges::count(led->in_sync, node) == 0)
-      return "its replica on " + name + " is not in sync; see esctl cluster status";
-    if (is_nearly_full(report->second.data_disk) || is_nearly_full(report->second.wal_disk))
-      return name + " has less than 512 MiB of free disk space; delete data or add space";
+      return fail(Errc::busy, "its replica on " + name + " is not in sync; see esctl cluster status");
   }
   return {};
 }
@@ -38,13 +41,15 @@ Result<std::vector<PartitionId>> choose_partitions(const Catalog& catalog, const
   const std::set<std::string_view> named(request.topics.begin(), request.topics.end());
   std::set<std::string_view> unused = named;
   std::vector<PartitionId> chosen;
-  bool takes_next = false;
+  std::uint32_t owed = 0;  // to the child, in 1/parts of a partition
   for (const auto& [name, topic] : catalog.topics()) {
-    if (name.starts_with("__") || (!named.empty() && !named.contains(name))) continue;
+    if (is_internal_topic(name) || (!named.empty() && !named.contains(name))) continue;
     for (const PartitionAssignment& assignment : topic.partitions) {
       if (assignment.group != request.parent) continue;
       unused.erase(name);
-      if (std::exchange(takes_next, !takes_next) || !named.empty()) chosen.push_back(assignment.id);
+      owed += request.parts / 2;
+      if (owed >= request.parts || !named.empty()) chosen.push_back(assignment.id);
+      owed %= request.parts;
     }
   }
   if (!unused.empty()) {
@@ -79,8 +84,8 @@ Result<command::BeginSplit> begin_split(const Catalog& catalog, const NodeOption
   }
   auto partitions = choose_partitions(catalog, request);
   if (!partitions) return std::unexpected(std::move(partitions.error()));
-  if (std::string problem = replicas_problem(catalog, options, reports, request.parent); !problem.empty())
-    return fail(Errc::busy, std::move(problem));
+  if (Status status = check_replicas(catalog, options, reports, request.parent); !status)
+    return std::unexpected(std::move(status.error()));
   return command::BeginSplit{{request.parent, RaftGroupId(count.groups), *std::move(partitions)},
                              {.groups = count.groups + 1, .later = count.later + 1}};
 }

@@ -14,6 +14,7 @@
 #include "esc/catalog/placement.h"
 #include "esc/catalog/quota_keys.h"
 #include "esc/catalog/raft_group_sizing.h"
+#include "esc/catalog/replication_factor.h"
 #include "esc/catalog/splits.h"
 #include "esc/catalog/topic_keys.h"
 #include "esc/catalog/user_change.h"
@@ -26,33 +27,45 @@ namespace {
 constexpr std::size_t kInternalTopics = 20;
 constexpr std::size_t kInternalPartitions = 1000;
 
+constexpr std::string_view kClusterWide = " is a cluster-wide setting; change it without specifying a node";
+
 std::int64_t replica_count(const ValidationContext& context, const Catalog& master, RaftGroupId group) {
   const std::size_t nodes = std::max<std::size_t>(listed_nodes(master, context.options).size(), 1);
   return static_cast<std::int64_t>(placed_count(master, nodes, group));
 }
 
-std::int64_t most_replicas(const ValidationContext& context, const Catalog& master) {
+// Returns the Raft groups that can receive new partitions of the topic.
+std::vector<RaftGroupId> groups_for(const ValidationContext& context, const Catalog& master,
+                                    std::string_view topic) {
+  std::vector<RaftGroupId> groups = context.groups_in_use;
+  std::erase_if(groups, [&](RaftGroupId group) { return master.is_new_child(group); });
+  const auto reserved = [&](RaftGroupId group) { return is_reserved(master, context.options, group); };
+  if (!is_internal_topic(topic) && !std::ranges::all_of(groups, reserved)) std::erase_if(groups, reserved);
+  return groups;
+}
+
+// Replicas beyond the replication factor do not count, because the planner removes them.
+std::int64_t most_replicas(const ValidationContext& context, const Catalog& master,
+                           const std::vector<RaftGroupId>& groups) {
   std::int64_t most = 0;
-  for (const RaftGroupId group : context.groups_in_use)
-    if (!master.is_new_child(group)) most = std::max(most, replica_count(context, master, group));
-  return most;
+  for (const RaftGroupId group : groups) most = std::max(most, replica_count(context, master, group));
+  const auto factor = static_cast<std::int64_t>(replication_factor(master));
+  return factor == 0 ? most : std::min(most, factor);
 }
 
 // Assigns each new partition to the Raft group with the fewest partitions of this topic. Ties are broken
 // round-robin. A Raft group with fewer than `replicas_min` replicas gets none, unless no other one has more.
 std::vector<PartitionAssignment> assign(const ValidationContext& context, const Catalog& master,
-                                        const std::vector<PartitionAssignment>& existing, std::int32_t count,
-                                        std::int64_t replicas_min) {
-  std::vector<RaftGroupId> groups = context.groups_in_use;
-  std::erase_if(groups, [&](RaftGroupId group) { return master.is_new_child(group); });
-  const std::int64_t needed = std::min(replicas_min, most_replicas(context, master));
+                                        const Topic& topic, std::int32_t count, std::int64_t replicas_min) {
+  std::vector<RaftGroupId> groups = groups_for(context, master, topic.name);
+  const std::int64_t needed = std::min(replicas_min, most_replicas(context, master, groups));
   std::erase_if(groups, [&](RaftGroupId group) { return replica_count(context, master, group) < needed; });
   const auto may_have_any_id = [&](RaftGroupId group) { return !context.partition_max.contains(group); };
   if (!master.placements().empty() && !std::ranges::all_of(groups, may_have_any_id))
     std::erase_if(groups, may_have_any_id);
   std::vector<std::int64_t> dealt;
   for (const RaftGroupId group : groups)
-    dealt.push_back(std::ranges::count(existing, group, &PartitionAssignment::group));
+    dealt.push_back(std::ranges::count(topic.partitions, group, &PartitionAssignment::group));
   std::vector<PartitionAssignment> assignments;
   PartitionId id = master.next_partition_id();
   for (const auto& [group, used] : context.partition_max) id = std::max(id, used.next());
@@ -72,7 +85,7 @@ std::vector<PartitionAssignment> assign(const ValidationContext& context, const 
 // string.
 std::string over_limits(const ValidationContext& context, const Catalog& master, const std::string& name,
                         std::size_t topics, std::size_t partitions) {
-  const bool internal = name.starts_with("__");
+  const bool internal = is_internal_topic(name);
   const std::size_t topics_max = context.options.topics_max + (internal ? kInternalTopics : 0);
   const std::size_t partitions_max = context.options.partitions_max + (internal ? kInternalPartitions : 0);
   if (master.topics().size() + topics > topics_max) {
@@ -218,11 +231,14 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
       admin_request.partitions == -1 ? context.options.default_partitions : admin_request.partitions;
   if (count < 1)
     return rejected(wire::ErrorCode::invalid_partitions, "the number of partitions must be at least 1");
-  if (const std::int64_t most = most_replicas(context, master);
+  if (const std::int64_t most =
+          most_replicas(context, master, groups_for(context, master, admin_request.topic));
       admin_request.replication_factor != -1 &&
       (admin_request.replication_factor < 1 || admin_request.replication_factor > most)) {
     const std::string limit = std::to_string(most);
-    const std::string cause = most < std::ssize(listed_nodes(master, context.options))
+    const std::string cause = std::cmp_equal(most, replication_factor(master))
+                                  ? std::string(kReplicationFactorKey) + " is " + limit
+                              : most < std::ssize(listed_nodes(master, context.options))
                                   ? "no Raft group has more than " + limit + " replicas"
                                   : "this cluster has " + limit + (most == 1 ? " node" : " nodes");
     return rejected(wire::ErrorCode::invalid_replication_factor,
@@ -243,10 +259,9 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
   adopt_new_defaults(*overrides);
   const auto replicas_min =
       std::max<std::int64_t>(admin_request.replication_factor, min_insync_replicas(*overrides));
-  Topic topic{.id = new_topic_id(context.prng),
-              .name = admin_request.topic,
-              .partitions = assign(context, master, {}, count, replicas_min),
-              .overrides = *std::move(overrides)};
+  Topic topic{
+      .id = new_topic_id(context.prng), .name = admin_request.topic, .overrides = *std::move(overrides)};
+  topic.partitions = assign(context, master, topic, count, replicas_min);
   outcome.id = topic.id;
   outcome.partitions = count;
   return command::CreateTopic{std::move(topic)};
@@ -279,7 +294,7 @@ Validated Validator::operator()(const AddPartitions& admin_request) const {
       !over.empty())
     return rejected(wire::ErrorCode::policy_violation, std::move(over));
   return command::AddPartitions{
-      topic->id, assign(context, master, topic->partitions, added, min_insync_replicas(topic->overrides))};
+      topic->id, assign(context, master, *topic, added, min_insync_replicas(topic->overrides))};
 }
 
 Validated Validator::operator()(const ConfigureTopic& admin_request) const {
@@ -299,7 +314,7 @@ Validated Validator::operator()(const ConfigureTopic& admin_request) const {
 std::string access_problem(const ValidationContext& context, const Catalog& master,
                            const SettingsOwner& owner, std::string_view key, const std::string* wanted) {
   const std::string name(standard_setting_name(key));
-  if (!owner.name.empty()) return name + " is a cluster-wide setting; change it without specifying a node";
+  if (!owner.name.empty()) return name + std::string(kClusterWide);
   if (context.level < FeatureLevel(3)) {
     return name + " needs feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize";
   }
@@ -316,9 +331,30 @@ std::string access_problem(const ValidationContext& context, const Catalog& mast
   return {};
 }
 
+// Returns an error message if this change of the planner's settings is invalid, or else an empty string.
+std::string planner_problem(const ValidationContext& context, const Catalog& master,
+                            const SettingsOwner& owner, const Settings& after, bool may_reduce) {
+  for (const std::string_view key : {kReplicationFactorKey, kBalanceKey, kBalanceDelayKey}) {
+    if (find_setting(after, key) == nullptr) continue;
+    if (!owner.name.empty()) return std::string(key) + std::string(kClusterWide);
+    if (context.level < kLevelOfPlacements)
+      return std::string(key) +
+             " needs feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize";
+  }
+  const std::size_t factor = replication_factor(after);
+  if (factor == 0 && owner == settings_of_all_nodes() && !master.draining().empty())
+    return "a node is being decommissioned, which needs the replication factor; wait until that has finished";
+  if (factor == 0 || factor == replication_factor(master)) return {};
+  return factor_problem(master, context.options, factor, may_reduce);
+}
+
 Validated Validator::operator()(const ConfigureOwner& admin_request) const {
-  const auto& [owner, wanted] = admin_request;
+  const SettingsOwner& owner = admin_request.owner;
   const bool of_group = owner.type == kResourceGroup;
+  SettingsChange wanted = admin_request.wanted;
+  const bool may_reduce = !of_group && std::erase_if(wanted.changes, [](const ConfigChange& change) {
+                                         return change.key == kReduceReplicasKey && change.value == "true";
+                                       }) > 0;
   const Settings& before = master.settings_of(owner);
   const bool known =
       of_group || owner.name.empty() ||
@@ -350,6 +386,8 @@ Validated Validator::operator()(const ConfigureOwner& admin_request) const {
     if (std::string problem = access_problem(context, master, owner, key, now); !problem.empty())
       return rejected(wire::ErrorCode::invalid_config, std::move(problem));
   }
+  if (std::string problem = planner_problem(context, master, owner, *changed, may_reduce); !problem.empty())
+    return rejected(wire::ErrorCode::invalid_config, std::move(problem));
   return command::SetSettings{owner, *std::move(changed)};
 }
 
@@ -390,8 +428,8 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
         "adding Raft groups needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "
         "--finalize");
   }
-  if (wanted > kRaftGroupsMax) {
-    return reject("a cluster can have " + std::to_string(kRaftGroupsMax) +
+  if (wanted > kRaisedRaftGroupsMax) {
+    return reject("a cluster can have " + std::to_string(kRaisedRaftGroupsMax) +
                   " Raft groups at most; one or two per data core of the smallest node are enough");
   }
   if (listed_nodes(master, context.options).size() > kReplicasMax) {
@@ -413,7 +451,8 @@ Validated Validator::operator()(const MoveReplicas& admin_request) const {
     return rejected(wire::ErrorCode::reassignment_in_progress, split_in_progress(*split));
   if (std::string problem = move_problem(master, context.options, admin_request); !problem.empty())
     return rejected(wire::ErrorCode::invalid_replica_assignment, std::move(problem));
-  if (auto command = begin_move(master, context.options, admin_request)) return *std::move(command);
+  if (auto command = begin_move(master, context.options, admin_request, context.now))
+    return *std::move(command);
   return {};
 }
 
@@ -433,8 +472,8 @@ Validated Validator::operator()(const SplitRaftGroup& admin_request) const {
   if (std::ranges::count(context.groups_in_use, admin_request.parent) == 0) return no_such_raft_group();
   auto command = begin_split(master, context.options, context.reports(), admin_request);
   if (command) return *std::move(command);
-  return rejected(command.error().code == Errc::busy ? wire::ErrorCode::not_enough_replicas
-                                                     : wire::ErrorCode::invalid_request,
+  const bool may_pass = command.error().code == Errc::busy || command.error().code == Errc::no_space;
+  return rejected(may_pass ? wire::ErrorCode::not_enough_replicas : wire::ErrorCode::invalid_request,
                   std::move(command.error().message));
 }
 

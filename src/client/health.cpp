@@ -63,6 +63,7 @@ class HealthEvaluator {
     evaluate_certificates();
     report_moves();
     report_split();
+    report_obstacles();
     report_limits();
     report_datagram_paths();
     report_open();
@@ -369,6 +370,14 @@ class HealthEvaluator {
     if (!groups.empty())
       health_.notes.push_back(counted("Raft group", groups) + (groups.size() == 1 ? " is" : " are") +
                               " moving: see esctl cluster placement");
+  }
+
+  void report_obstacles() {
+    for (const NodeReport& node : nodes_) {
+      if (node.status == nullptr) continue;
+      for (const wire::String obstacle : node.status->balance_obstacles)
+        health_.notes.push_back("balancing is blocked: " + shown(obstacle));
+    }
   }
 
   // The child is always the last Raft group.

@@ -72,6 +72,11 @@ void AdminQueue::enqueue(AdminBatch& batch) {
   batches_.push_back(batch);
 }
 
+bool AdminQueue::between_batches() {
+  return batches_.empty() ||
+         (batches_.front().cursor == 0 && !batches_.front().asking && !batches_.front().was_applied);
+}
+
 bool AdminQueue::proposes_placement() {
   if (batches_.empty() || !group_.leading()) return false;
   const AdminBatch& batch = batches_.front();

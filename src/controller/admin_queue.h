@@ -24,7 +24,7 @@ class AdminQueue {
  public:
   // The conditions for which some kinds of admin requests wait.
   struct Preconditions {
-    bool sized = false;            // the result of InitialSizing::advance()
+    bool sized = false;            // a new cluster has its Raft groups and its replication factor
     bool nodes_committed = false;  // the result of NodeAdmin::committed()
   };
 
@@ -39,6 +39,10 @@ class AdminQueue {
   // Queues a batch. Admin requests that the API handler has already rejected are skipped and keep their
   // error.
   void enqueue(AdminBatch& batch);
+  // Returns true if no batch has begun, so that the catalog shows the effect of all earlier ones.
+  [[nodiscard]] bool between_batches();
+  // Queues a new batch before all others. Requires between_batches().
+  void enqueue_first(AdminBatch& batch) { batches_.push_front(batch); }
   // Advances the oldest batch. `known` is the highest Raft index of the catalog that all cores of this node
   // have applied.
   std::uint32_t do_work(Nanos now, Index known, Preconditions met);

@@ -1,6 +1,7 @@
 #include "esc/controller/controller.h"
 
 #include "admin_queue.h"
+#include "balancer.h"
 #include "esc/peer/services.h"
 #include "forwarded_batches.h"
 #include "initial_sizing.h"
@@ -22,6 +23,7 @@ struct Controller::Parts {
   MoveTracker moves{host, group, committed.state()};
   ForwardedBatches forwarded{host.rpc};
   AdminQueue queue{host, group, committed.state(), upgrade, leases.given()};
+  Balancer balancer{host, group, committed.state(), queue};
 };
 
 Controller::Controller(Host host, replica::RaftGroup& group, CommittedCatalog& catalog)
@@ -90,9 +92,12 @@ std::uint32_t Controller::do_work(Nanos now, const HostProgress& progress) {
   // change.
   const catalog::Catalog& master = parts.committed.state();
   if (!parts.queue.proposes_placement()) work += parts.nodes.do_work(now, master, progress.applied);
-  return work + parts.queue.do_work(
-                    now, progress.applied,
-                    {.sized = parts.sizing.advance(now), .nodes_committed = parts.nodes.committed(master)});
+  const bool sized = parts.sizing.advance(now);
+  const bool nodes_committed = parts.nodes.committed(master);
+  if (nodes_committed && !initial_level_pending()) parts.balancer.do_work(now, sized);
+  return work + parts.queue.do_work(now, progress.applied,
+                                    {.sized = sized && !parts.balancer.delays_topics(now),
+                                     .nodes_committed = nodes_committed});
 }
 
 const catalog::Catalog& Controller::committed() const {
@@ -107,6 +112,10 @@ bool Controller::idle() const {
 
 bool Controller::leading() const {
   return parts_->group.leading();
+}
+
+BalanceStatus Controller::balance_status() const {
+  return parts_->balancer.status();
 }
 
 bool Controller::initial_level_pending() const {

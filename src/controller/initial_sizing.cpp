@@ -21,6 +21,8 @@ bool InitialSizing::advance(Nanos now) {
   // An operator who has moved a Raft group has taken over, and some nodes may have no controller to ask.
   if (!master_.never_had_topics() || !master_.placements().empty() || own_cores() == 0) return true;
   if (!group_.leading() || group_.level() < kLevelOfSizing) return true;
+  // An added Raft group starts on all nodes.
+  if (catalog::listed_nodes(master_, host_.options).size() > catalog::kReplicasMax) return true;
   if (attempt_.term != group_.term()) {
     attempt_ = {.term = group_.term(), .deadline = now + kTimeout};
     attempt_.cores[host_.options.node] = own_cores();

@@ -3,10 +3,14 @@
 #include <algorithm>
 
 #include "esc/catalog/placement.h"
+#include "esc/catalog/planner.h"
+#include "esc/catalog/replication_factor.h"
 #include "esc/raft/core.h"
 
 namespace esc::controller {
 namespace {
+
+using catalog::command::SetNodes;
 
 constexpr Nanos kCheckInterval = 50 * kMillisecond;
 constexpr Nanos kHeardOf = kSecond;  // a connected voter is alive if it responded within this time
@@ -28,6 +32,7 @@ std::uint32_t NodeAdmin::do_work(Nanos now, const catalog::Catalog& master, Inde
     nobody_counts_ = NodeId(0);
     leaving_since_ = Index(0);
     term_ = group_.leading() ? group_.term() : Term(0);
+    drain_checked_at_ = Index(0);
     if (!admin_requests_.empty() && admin_requests_.front().index > master.applied()) {
       admin_requests_.front().index = Index(0);
       admin_requests_.front().code = wire::ErrorCode::not_controller;
@@ -35,6 +40,7 @@ std::uint32_t NodeAdmin::do_work(Nanos now, const catalog::Catalog& master, Inde
     }
   }
   const std::uint32_t work = respond(master, known);
+  if (group_.leading() && committed(master)) finish_drain(master);
   if (group_.leading() && committed(master)) finish_removal(now, master);
   if (group_.leading() && committed(master)) propose_address_changes(now, master);
   return work;
@@ -72,14 +78,21 @@ bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const catalog::Ca
         ", and restart this node (see \"Grow a single node\" in docs/operations.md)";
     return true;
   }
-  NodeList nodes = catalog::nodes_of(master, host_.options);
-  if (admin_request.remove) {
-    request_remove(admin_request, master, nodes);
-  } else {
-    request_add(admin_request, master, nodes);
-  }
+  const NodeList nodes = catalog::nodes_of(master, host_.options);
+  if (!admin_request.remove && pins_first(admin_request.record, master, nodes)) return false;
+  const catalog::CatalogCommand command = admin_request.remove ? request_remove(admin_request, master, nodes)
+                                                               : request_add(admin_request, master, nodes);
   // Commit even an unchanged list, so that a deposed leader cannot report success.
-  return admin_request.code != wire::ErrorCode::none || propose(nodes, admin_request.index);
+  return admin_request.code != wire::ErrorCode::none || propose(command, admin_request.index);
+}
+
+bool NodeAdmin::pins_first(const NodeRecord& added, const catalog::Catalog& master, const NodeList& nodes) {
+  if (!reject_add(nodes, added).empty()) return false;
+  const auto pin = catalog::pin_before_addition(
+      master, host_.options, catalog::groups_in_use(host_.options, host_.had_leader), host_.time());
+  Index index;
+  if (pin) (void)propose(*pin, index);
+  return pin.has_value();
 }
 
 std::string NodeAdmin::reject_add(const NodeList& nodes, const NodeRecord& added) {
@@ -104,18 +117,22 @@ std::string NodeAdmin::reject_add(const NodeList& nodes, const NodeRecord& added
   return {};
 }
 
-void NodeAdmin::request_add(NodeChangeRequest& admin_request, const catalog::Catalog& master,
-                            NodeList& nodes) {
+catalog::CatalogCommand NodeAdmin::request_add(NodeChangeRequest& admin_request,
+                                               const catalog::Catalog& master, NodeList nodes) {
   const auto known = std::ranges::find(nodes.nodes, admin_request.record.node, &NodeRecord::node);
   // The node itself may have reported a rack since it was added.
   if (known != nodes.nodes.end() && admin_request.record.rack.empty())
     admin_request.record.rack = known->rack;
-  if (known != nodes.nodes.end() && *known == admin_request.record) return;  // a repeated request
+  if (known != nodes.nodes.end() && *known == admin_request.record) {
+    catalog::command::SetDraining rest{master.draining()};
+    if (std::erase(rest.nodes, known->node) > 0) return rest;  // cancels a drain
+    return SetNodes{std::move(nodes)};                         // a repeated request
+  }
   NodeRecord staying = admin_request.record;
   staying.leaving = true;
   if (known != nodes.nodes.end() && *known == staying) {  // cancels a decommission
     known->leaving = false;
-    return;
+    return SetNodes{std::move(nodes)};
   }
   std::string problem = reject_add(nodes, admin_request.record);
   if (problem.empty()) problem = catalog::addition_problem(master, host_.options);
@@ -128,11 +145,12 @@ void NodeAdmin::request_add(NodeChangeRequest& admin_request, const catalog::Cat
   if (!problem.empty()) {
     admin_request.code = wire::ErrorCode::invalid_request;
     admin_request.message = std::move(problem);
-    return;
+    return {};
   }
   nodes.nodes.push_back(admin_request.record);
   std::ranges::sort(nodes.nodes, {}, &NodeRecord::node);
   std::erase(nodes.removed, admin_request.record.node);
+  return SetNodes{std::move(nodes)};
 }
 
 std::vector<NodeId> NodeAdmin::common_voters(const catalog::Catalog& master, const NodeList& nodes) const {
@@ -170,28 +188,39 @@ std::string NodeAdmin::reject_remove(const catalog::Catalog& master, const NodeL
          " voters would be up, which is not a majority; first start the other nodes or add a node";
 }
 
-void NodeAdmin::request_remove(NodeChangeRequest& admin_request, const catalog::Catalog& master,
-                               NodeList& nodes) {
+catalog::CatalogCommand NodeAdmin::request_remove(NodeChangeRequest& admin_request,
+                                                  const catalog::Catalog& master, NodeList nodes) {
   const auto found = std::ranges::find(nodes.nodes, admin_request.record.node, &NodeRecord::node);
   if (found == nodes.nodes.end()) {
     admin_request.code = wire::ErrorCode::resource_not_found;
     admin_request.message = "no such node";
-    return;
+    return {};
   }
-  if (found->leaving) return;  // a repeated request
+  if (found->leaving || master.is_draining(found->node))
+    return SetNodes{std::move(nodes)};  // a repeated request
   std::string problem = catalog::removal_problem(master, found->node);
-  if (problem.empty()) problem = reject_remove(master, nodes, found->node);
+  const std::size_t factor = catalog::replication_factor(master);
+  const bool drains = factor != 0 && (!problem.empty() || !master.draining().empty() ||
+                                      catalog::staying_count(master, host_.options) > factor);
+  if (drains) problem = catalog::drain_problem(master, host_.options, host_.reports(), found->node);
+  if (problem.empty() && !drains) problem = reject_remove(master, nodes, found->node);
   if (!problem.empty()) {
     admin_request.code = wire::ErrorCode::policy_violation;
     admin_request.message = std::move(problem);
-    return;
+    return {};
+  }
+  if (drains) {
+    catalog::command::SetDraining command{master.draining()};
+    command.nodes.insert(std::ranges::upper_bound(command.nodes, found->node), found->node);
+    return command;
   }
   found->leaving = true;
+  return SetNodes{std::move(nodes)};
 }
 
-bool NodeAdmin::propose(const NodeList& nodes, Index& index) {
-  const auto proposed = group_.append_command(logfmt::EntryKind::metadata, PartitionId(0),
-                                              catalog::encode(catalog::command::SetNodes{nodes}));
+bool NodeAdmin::propose(const catalog::CatalogCommand& command, Index& index) {
+  const auto proposed =
+      group_.append_command(logfmt::EntryKind::metadata, PartitionId(0), catalog::encode(command));
   if (!proposed) return false;  // no room or no longer the leader; handled in the next iteration
   index = pending_ = *proposed;
   return true;
@@ -226,7 +255,7 @@ void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& maste
          {"fix", "correct cluster.nodes in the configuration file of that node, and restart it"}});
   if (nodes == before || !has_all_members(nodes)) return;
   Index index;
-  if (!propose(nodes, index)) return;
+  if (!propose(SetNodes{nodes}, index)) return;
   for (const NodeRecord& node : nodes.nodes) {
     const NodeRecord& old = *before.find(node.node);
     if (old.rack != node.rack) host_.log.info("node_rack", {{"node", node.node}, {"rack", node.rack}});
@@ -238,7 +267,24 @@ void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& maste
   }
 }
 
-// --- the second step of a decommission -------------------------------------------------------------
+// --- the later steps of a decommission -------------------------------------------------------------
+
+// The planner drains the Raft groups that are on all nodes too.
+void NodeAdmin::finish_drain(const catalog::Catalog& master) {
+  if (master.draining().empty() || std::exchange(drain_checked_at_, master.applied()) == master.applied())
+    return;
+  NodeList nodes = catalog::nodes_of(master, host_.options);
+  for (RaftGroupId id(0); id.value() < catalog::group_count(master, host_.options).groups; ++id) {
+    if (catalog::is_on_all_nodes(master, id) && host_.options.groups > id.value() && host_.had_leader(id))
+      return;
+  }
+  const auto drained = std::ranges::find_if(nodes.nodes, [&](const NodeRecord& node) {
+    return master.is_draining(node.node) && catalog::removal_problem(master, node.node).empty();
+  });
+  if (drained == nodes.nodes.end() || std::ranges::any_of(nodes.nodes, &NodeRecord::leaving)) return;
+  drained->leaving = true;
+  if (Index index; !propose(SetNodes{nodes}, index)) drain_checked_at_ = Index(0);
+}
 
 void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
   const auto& nodes = master.nodes().nodes;
@@ -255,7 +301,7 @@ void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
     rest.removed.push_back(leaving->node);
     std::ranges::sort(rest.removed);
     Index index;
-    if (propose(rest, index)) nobody_counts_ = NodeId(0);
+    if (propose(SetNodes{rest}, index)) nobody_counts_ = NodeId(0);
   } else if (now >= next_check_) {
     next_check_ = now + kCheckInterval;
     if (catalog::moved_groups_omit(master, host_.reports(), leaving->node, leaving_since_))

@@ -3,7 +3,8 @@
 //
 // A decommission takes two changes. The first marks the node as `leaving`, which makes the leader of each
 // Raft group remove it from the membership. When all Raft groups have done so, the second deletes the node
-// from the list.
+// from the list. With a replication factor, the node is first marked as draining, and the planner moves its
+// replicas away.
 //
 // Threading: the core of Raft group 0. Memory: one small object per request.
 #pragma once
@@ -32,7 +33,7 @@ class NodeAdmin {
   // local cores have applied.
   std::uint32_t do_work(Nanos now, const catalog::Catalog& master, Index known);
 
-  // Returns true unless a proposed node list is still uncommitted.
+  // Returns true unless a proposal is still uncommitted.
   [[nodiscard]] bool committed(const catalog::Catalog& master) const { return pending_ <= master.applied(); }
 
   // Handles kServiceHome, in which another node reports its addresses.
@@ -45,19 +46,26 @@ class NodeAdmin {
   std::uint32_t respond(const catalog::Catalog& master, Index known);
   // Proposes or rejects the change. Returns false if the Raft log has no room and the caller must retry.
   [[nodiscard]] bool apply_change(NodeChangeRequest& admin_request, const catalog::Catalog& master);
-  void request_add(NodeChangeRequest& admin_request, const catalog::Catalog& master, NodeList& nodes);
-  void request_remove(NodeChangeRequest& admin_request, const catalog::Catalog& master, NodeList& nodes);
+  // Returns true if a Raft group must get a placement before the node is added, and proposes that.
+  [[nodiscard]] bool pins_first(const NodeRecord& added, const catalog::Catalog& master,
+                                const NodeList& nodes);
+  // These two return the command, unless they set an error in the request.
+  [[nodiscard]] catalog::CatalogCommand request_add(NodeChangeRequest& admin_request,
+                                                    const catalog::Catalog& master, NodeList nodes);
+  [[nodiscard]] catalog::CatalogCommand request_remove(NodeChangeRequest& admin_request,
+                                                       const catalog::Catalog& master, NodeList nodes);
   [[nodiscard]] std::string reject_remove(const catalog::Catalog& master, const NodeList& nodes,
                                           NodeId node) const;
   // Returns the voters of the Raft groups that are on all nodes.
   [[nodiscard]] std::vector<NodeId> common_voters(const catalog::Catalog& master,
                                                   const NodeList& nodes) const;
   [[nodiscard]] bool is_alive(NodeId node) const;
-  [[nodiscard]] bool propose(const NodeList& nodes, Index& index);
+  [[nodiscard]] bool propose(const catalog::CatalogCommand& command, Index& index);
   // Proposes a new node list if nodes have reported new addresses.
   void propose_address_changes(Nanos now, const catalog::Catalog& master);
   // Returns true if the list includes every member of Raft group 0.
   [[nodiscard]] bool has_all_members(const NodeList& nodes) const;
+  void finish_drain(const catalog::Catalog& master);
   void finish_removal(Nanos now, const catalog::Catalog& master);
   void check_leaving(NodeId node);
 
@@ -65,13 +73,14 @@ class NodeAdmin {
   replica::RaftGroup& group_;
   const Upgrade& upgrade_;
   IntrusiveList<NodeChangeRequest> admin_requests_;
-  // The Raft index of the latest proposed node list. No further list is proposed until this one is applied.
+  // The Raft index of the latest proposal. Nothing more is proposed until this one is applied.
   Index pending_;
   Term term_;
   bool checking_ = false;
   NodeId nobody_counts_;  // a leaving node that all Raft groups have removed; 0 if none
   Index leaving_since_;   // a catalog index at which the leaving node is marked; 0 if no node is leaving
   Nanos next_check_ = 0;
+  Index drain_checked_at_;  // the catalog index at which no draining node was ready to leave
   NodeAddresses node_addresses_;
   Nanos next_settling_ = 0;
   obs::LogLimiter rejection_limiter_{.burst = 1, .interval = 60 * kSecond};

@@ -64,7 +64,7 @@ bool RaftGroupGrowth::opens_without_restart(const catalog::Catalog& catalog) con
 std::uint32_t RaftGroupGrowth::do_work(Nanos now) {
   if (busy() || (stopping() && step_ != Step::open)) return 0;
   switch (step_) {
-    case Step::idle: return begin(now) ? 1 : 0;
+    case Step::idle: return begin_reassignment() || begin(now) ? 1 : 0;
     case Step::create:
       if (created_) {
         send_to_cores(Step::announce);
@@ -75,11 +75,24 @@ std::uint32_t RaftGroupGrowth::do_work(Nanos now) {
     case Step::announce: send_to_cores(Step::open); break;
     case Step::open:
       step_ = Step::idle;
-      opened_ = target_.groups;
-      log_.info("raft_groups_opened", {{"groups", opened_}});
+      if (std::exchange(opened_, target_.groups) != target_.groups)
+        log_.info("raft_groups_opened", {{"groups", opened_}});
       break;
   }
   return 1;
+}
+
+bool RaftGroupGrowth::begin_reassignment() {
+  if (reassigned_.empty()) return false;
+  // A failed attempt to add Raft groups starts over, because its WALs belong to the cores that it chose.
+  placement_ = shard_.placement();
+  wals_.clear();
+  const broker::CoreContext& context = shard_.broker().context();
+  target_ = {.groups = opened_, .later = context.options().later_groups};
+  awaited_ = std::exchange(reassigned_, {});
+  for (const RaftGroupId id : awaited_) shard_.relieve(placement_, id, context.cluster().catalog());
+  send_to_cores(Step::announce);
+  return true;
 }
 
 bool RaftGroupGrowth::begin(Nanos now) {
@@ -95,6 +108,7 @@ bool RaftGroupGrowth::begin(Nanos now) {
     if (catalog.placement(id) != nullptr) awaited_.insert(id);
   }
   placement_.extend(target_.groups, shard_.leader_share());
+  for (const RaftGroupId id : awaited_) shard_.relieve(placement_, id, catalog);
   wals_.resize(target_.groups);
   step_ = Step::create;
   const auto replicas = static_cast<std::uint32_t>(target_.groups - opened_ - awaited_.size());
@@ -162,7 +176,7 @@ void RaftGroupGrowth::run_on_core(Shard& shard) {
   if (step_ == Step::announce) return shard.raise_group_count(target_, placement_);
   std::vector<RaftGroupId> ids = placement_.groups_of(shard.core());
   for (const RaftGroupId id : ids) {
-    if (awaited_.contains(id)) shard.moves().add_absent(id);
+    if (awaited_.contains(id)) shard.moves().add_absent(id, /*is_final=*/id.value() < opened_);
   }
   std::erase_if(ids, [this](RaftGroupId id) { return id.value() < opened_ || awaited_.contains(id); });
   if (Status status = shard.group_manager().open_new(ids, wals_); !status)

@@ -5,7 +5,8 @@
 //   announce  each core extends its tables, so that it accepts messages about the new Raft groups
 //   open      each core opens its new replicas
 //
-// A Raft group that has a placement is only marked as awaited. A move or a split creates its replica.
+// A Raft group that has a placement is only marked as awaited. A move or a split creates its replica. The
+// last two steps also pass a Raft group without a replica to another core, before a move creates one.
 //
 // Threading: core 0. During a step, the file thread or the other cores use the members below `step_`.
 #pragma once
@@ -26,6 +27,9 @@ class RaftGroupGrowth : private broker::SideCall {
   // groups. That catalog must not reach the cores, so call this function before each Broker::do_work().
   [[nodiscard]] bool check_catalog();
   std::uint32_t do_work(Nanos now);
+  // Chooses a core for a Raft group that ReplicaMoves has given up, and passes it to that core's
+  // ReplicaMoves.
+  void reassign(RaftGroupId id) { reassigned_.insert(id); }
   // Returns true while another thread works on a step.
   [[nodiscard]] bool busy() const { return pending_ > 0; }
   // Returns the number of Raft groups that are open on their cores.
@@ -38,6 +42,7 @@ class RaftGroupGrowth : private broker::SideCall {
   };
 
   [[nodiscard]] bool begin(Nanos now);
+  [[nodiscard]] bool begin_reassignment();
   [[nodiscard]] bool stopping() const { return node_.control().stop.load(std::memory_order_relaxed); }
   [[nodiscard]] bool opens_without_restart(const catalog::Catalog& catalog) const;
   [[nodiscard]] Status create_files();
@@ -52,6 +57,7 @@ class RaftGroupGrowth : private broker::SideCall {
   obs::LogSource log_;
   std::uint32_t pending_ = 0;
   Nanos retry_at_ = 0;
+  std::set<RaftGroupId> reassigned_;
   Step step_ = Step::idle;
   std::uint32_t opened_;
   catalog::RaftGroupCount target_;

@@ -26,6 +26,22 @@ void RaftGroupPlacement::extend(std::uint32_t groups, LeaderShare share) {
   }
 }
 
+bool RaftGroupPlacement::relieve(RaftGroupId id, std::uint32_t initial,
+                                 const std::function<bool(RaftGroupId)>& present) {
+  std::vector<std::uint32_t> loads(loads_.size());
+  bool has_all = true;
+  for (RaftGroupId other(0); other.value() < size(); ++other) {
+    if (!present(other))
+      has_all = false;
+    else if (other != id)
+      loads[core_of(other).value()] += other.value() < initial ? kFollowerLoad : kLeaderLoad;
+  }
+  const auto least = std::ranges::min_element(loads);
+  if (has_all || id == RaftGroupId(0) || loads[core_of(id).value()] == *least) return false;
+  cores_[id.value()] = CoreId(static_cast<std::uint32_t>(least - loads.begin()));
+  return true;
+}
+
 std::vector<RaftGroupId> RaftGroupPlacement::groups_of(CoreId core) const {
   std::vector<RaftGroupId> groups;
   for (RaftGroupId id(0); id.value() < size(); ++id) {

@@ -5,6 +5,7 @@
 
 #include "esc/catalog/placement.h"
 #include "esc/replica/absent_replica.h"
+#include "raft_group_growth.h"
 
 namespace esc::shard {
 namespace {
@@ -12,6 +13,16 @@ namespace {
 constexpr Nanos kMoveLookInterval = 20 * kMillisecond;
 constexpr Nanos kMoveRetryInterval = 5 * kSecond;
 constexpr std::uint64_t kMoveStream = 0x6d6f7665;
+
+struct ReassignCall : broker::Call, broker::RouterOwned {
+  Shard* first_core = nullptr;
+  RaftGroupId id;
+
+  static void arrive(broker::CoreContext& target, ReassignCall& call) {
+    call.first_core->growth().reassign(call.id);
+    target.router().reply(call);
+  }
+};
 
 }  // namespace
 
@@ -87,6 +98,7 @@ void ReplicaMoves::begin_file_work(Nanos now) {
            (missing.has_files || catalog::is_placed(context.cluster().catalog(), id, context.options().node));
   });
   if (next == missing_.end()) return;
+  if (!next->second.has_files && !next->second.stays_on_core && passes_on(next->first)) return;
   id_ = next->first;
   next->second.wal.reset();
   creates_ = !next->second.has_files;
@@ -95,6 +107,20 @@ void ReplicaMoves::begin_file_work(Nanos now) {
   if (!result_) return end_file_work();
   busy_ = true;
   shard_.run_on_side_thread(node_.control().file_thread, *this);
+}
+
+// A split sends its calls to the child's core, so that core must not change meanwhile.
+bool ReplicaMoves::passes_on(RaftGroupId id) {
+  broker::CoreContext& context = shard_.broker().context();
+  const catalog::Catalog& catalog = context.cluster().catalog();
+  RaftGroupPlacement changed = shard_.placement();
+  if (catalog.is_new_child(id) || !shard_.relieve(changed, id, catalog)) return false;
+  missing_.erase(id);
+  auto call = std::make_unique<ReassignCall>();
+  call->first_core = node_.shards().front().get();
+  call->id = id;
+  context.router().call<&ReassignCall::arrive, &broker::ignore_reply>(CoreId(0), std::move(call));
+  return true;
 }
 
 Status ReplicaMoves::work_on_files() {

@@ -23,8 +23,11 @@ class ReplicaMoves : private broker::SideCall {
  public:
   ReplicaMoves(Node& node, Shard& shard, obs::LogSource log);
 
-  // Takes charge of a Raft group of this core that has no replica yet.
-  void add_absent(RaftGroupId id) { missing_[id] = {}; }
+  // Takes charge of a Raft group of this core that has no replica yet. If `is_final` is true, it has just
+  // been passed to this core and its files are deleted.
+  void add_absent(RaftGroupId id, bool is_final = false) {
+    missing_[id] = {.has_files = !is_final, .stays_on_core = is_final};
+  }
   // Replies when the step has succeeded or must be repeated.
   void enqueue(ChildCall& call) { calls_.push_back(&call); }
   std::uint32_t do_work(Nanos now);
@@ -39,6 +42,7 @@ class ReplicaMoves : private broker::SideCall {
     bool has_files = true;            // files may be left over, and must be deleted first
     bool keeps_data = false;          // the files are to be quarantined instead
     bool was_open = false;            // the deletion is to be logged
+    bool stays_on_core = false;
     Nanos retry_at = 0;
   };
 
@@ -48,6 +52,8 @@ class ReplicaMoves : private broker::SideCall {
   // Returns true if a split may still need the Raft group's files, or create its replica.
   [[nodiscard]] bool is_reserved(RaftGroupId id) const;
   void begin_file_work(Nanos now);
+  // Returns true if another core is better for the new replica, and passes the Raft group on.
+  [[nodiscard]] bool passes_on(RaftGroupId id);
   [[nodiscard]] Status work_on_files();
   void end_file_work();
   void report_failure();

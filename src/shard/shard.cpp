@@ -4,9 +4,11 @@
 #include <sched.h>
 
 #include <algorithm>
+#include <set>
 
 #include "esc/broker/lifecycle.h"
 #include "esc/catalog/placement.h"
+#include "esc/replica/absent_replica.h"
 #include "esc/shard/side_thread.h"
 #include "layout_file.h"
 #include "peer_listener.h"
@@ -47,6 +49,7 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, Node& node, obs::LogSo
       splits_(std::make_unique<ReplicaSplits>(node, *this)) {
   outbox_.reserve(1024);
   placement_.extend(options.broker.groups, leader_share());
+  if (!options.peers.empty() && mesh_.cores() > 1) spread_replicas();
   route_groups();
 }
 
@@ -265,6 +268,25 @@ LeaderShare Shard::leader_share() const {
   const auto lower = std::ranges::count_if(
       nodes, [this](const broker::NodeView& node) { return node.record.node < options_.broker.node; });
   return {.rank = static_cast<std::uint32_t>(lower), .nodes = static_cast<std::uint32_t>(nodes.size())};
+}
+
+// No file changes while the shards are constructed, so all cores get the same result.
+void Shard::spread_replicas() {
+  std::set<RaftGroupId> present;
+  for (RaftGroupId id(0); id.value() < placement_.size(); ++id) {
+    if (!replica::is_absent(env_.files, groups_.options_of(id).data_directory).value_or(false))
+      present.insert(id);
+  }
+  for (auto id = present.rbegin(); id != present.rend(); ++id)
+    placement_.relieve(*id, options_.broker.first_groups(),
+                       [&](RaftGroupId each) { return present.contains(each); });
+}
+
+bool Shard::relieve(RaftGroupPlacement& placement, RaftGroupId id, const catalog::Catalog& catalog) const {
+  const auto is_placed = [&](RaftGroupId each) {
+    return catalog::is_placed(catalog, each, options_.broker.node);
+  };
+  return is_placed(id) && placement.relieve(id, options_.broker.first_groups(), is_placed);
 }
 
 void Shard::raise_group_count(catalog::RaftGroupCount count, const RaftGroupPlacement& placement) {

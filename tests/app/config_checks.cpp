@@ -470,6 +470,7 @@ Checks topic_default_checks() {
   return {
       {"topics.auto_create", "false", false, ESC_OBSERVE(broker_of(node).auto_create_topics)},
       {"topics.default_partitions", "3", 3, observe_partition_count},
+      {"topics.default_replication_factor", "5", 5, ESC_OBSERVE(broker_of(node).replication_factor)},
       {"topics.retention_ms", "7s", 7000, ESC_OBSERVE(checked_partition(node).retention().ms)},
       {"topics.retention_bytes", "7MiB", 7 * kMiB, ESC_OBSERVE(checked_partition(node).retention().bytes)},
       {"topics.segment_bytes", "7MiB", 7 * kMiB,

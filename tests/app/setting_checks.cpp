@@ -95,7 +95,10 @@ void alter_settings(TestNode& node, std::int8_t type, const Settings& settings) 
 std::vector<WiringCheck> node_setting_checks() {
   return {
       {"auto.create.topics.enable", "false", false, ESC_OBSERVE(current_options(node).auto_create_topics)},
+      {"balance", "off", false, ESC_OBSERVE(current_options(node).balances)},
+      {"balance.delay.ms", "77000", 77 * kSecond, ESC_OBSERVE(current_options(node).balance_delay)},
       {"connections.max.idle.ms", "77000", 77 * kSecond, ESC_OBSERVE(current_options(node).connection_idle)},
+      {"default.replication.factor", "5", 5, ESC_OBSERVE(current_options(node).replication_factor)},
       {"kafka.cut_off", "serve", true, ESC_OBSERVE(current_options(node).serves_cut_off)},
       {"kafka.rights", "observe", catalog::AuthorizationMode::observe,
        ESC_OBSERVE(current_options(node).authorization)},

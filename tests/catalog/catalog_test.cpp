@@ -438,13 +438,15 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
        CatalogBytes()(1, 13)("u")(1, 0)(1, 0)(4, 0)(4, 0)(1, 2)(4, 1)("g")},
       {command::SetLogouts{"u", {.generation = 3, .sessions = {7}}, 2},
        CatalogBytes()(1, 14)("u")(4, 3)(4, 1)(8, 7)(8, 2)},
-      {command::BeginMove{RaftGroupId(2), {NodeId(5)}, {NodeId(1), NodeId(3)}, {NodeId(4)}},
-       CatalogBytes()(1, 15)(4, 2)(4, 1)(4, 5)(4, 2)(4, 1)(4, 3)(4, 1)(4, 4)},
+      {command::BeginMove{
+           RaftGroupId(2), {NodeId(5)}, {NodeId(1), NodeId(3)}, {NodeId(4)}, MoveReason::rack, 70},
+       CatalogBytes()(1, 15)(4, 2)(4, 1)(4, 5)(4, 2)(4, 1)(4, 3)(4, 1)(4, 4)(1, 5)(8, 70)},
       {command::SettleMembers{RaftGroupId(2), Index(9), {Term(3), Index(40), {77}}, true},
        CatalogBytes()(1, 16)(4, 2)(8, 9)(8, 3)(8, 40)(4, 1)(8, 77)(1, 1)},
       {command::BeginSplit{{RaftGroupId(1), RaftGroupId(3), {PartitionId(9)}}, {.groups = 4, .later = 2}},
        CatalogBytes()(1, 17)(4, 1)(4, 3)(4, 1)(4, 9)(4, 4)(4, 2)},
-      {command::FinishSplit{RaftGroupId(3)}, CatalogBytes()(1, 18)(4, 3)}};
+      {command::FinishSplit{RaftGroupId(3)}, CatalogBytes()(1, 18)(4, 3)},
+      {command::SetDraining{{NodeId(6)}}, CatalogBytes()(1, 19)(4, 1)(4, 6)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   for (const auto& [command, bytes] : commands) {
     EXPECT_EQ(encode(command), bytes.out) << command.index();
@@ -478,10 +480,11 @@ TEST(Catalog, every_combination_of_its_parts_survives_a_checkpoint) {
       command::ChangeAcls{.removed = {}, .added = {{.resource = "orders", .principal = "User:bob"}}},
       command::SetQuota{{.named = QuotaEntity::kUser}, {{"producer_byte_rate", 1.0}}},
       command::SetUserOfLevel4{{.name = "bob", .groups = {"ops"}}},
-      command::SetLogouts{"carol", {.sessions = {5}}}};
+      command::SetLogouts{"carol", {.sessions = {5}}},
+      command::SetDraining{{NodeId(4)}}};
   const auto contents = [](const Catalog& of) {
     return std::tuple(of.partition_count(), of.nodes(), of.leader_preferences(), of.settings(), of.groups(),
-                      of.users(), of.all_acls(), of.quotas(), of.logouts());
+                      of.users(), of.all_acls(), of.quotas(), of.logouts(), of.draining());
   };
   for (std::uint32_t chosen = 0; chosen < 1U << parts.size(); ++chosen) {
     Catalog catalog;

@@ -22,7 +22,8 @@ NodeReport example_report() {
                    .parent = RaftGroupId(1),
                    .origin_settled = true}},
           .catalog_index = Index(13),
-          .catalog_term = Term(6)};
+          .catalog_term = Term(6),
+          .file_factor = 3};
 }
 
 TEST(NodeReport, has_the_documented_bytes) {
@@ -31,7 +32,7 @@ TEST(NodeReport, has_the_documented_bytes) {
             "010000000000000064000000000000003200000000000000000000000000000000000000000000000100000007"
             "010000000200000000000000090000000000000000100000000000000100000002000000050000000000000011"
             "00000000000000010000000300000009000000000000000101000000030000000c00000000000000"
-            "0800000001000000010d000000000000000600000000000000");
+            "0800000001000000010d00000000000000060000000000000003");
   EXPECT_EQ(decode_node_report(bytes), example_report());
 }
 

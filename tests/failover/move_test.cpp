@@ -173,5 +173,52 @@ TEST_F(ReplicaMove, restored_copies_of_two_former_members_do_not_form_a_majority
   expect_undisturbed_clients();
 }
 
+TEST_F(ReplicaMove, a_new_replica_gets_the_least_loaded_core) {
+  ClusterTest::start({.nodes = 4, .cores = 2, .groups = 4});
+  const auto place = [this](std::uint32_t id, bool on_node_4) {
+    begin_move(RaftGroupId(id), {1, 2, on_node_4 ? 4 : 3});
+    await_move();
+  };
+  const auto each_core_has_one = [this] {
+    return std::ranges::all_of(node(4).shards(),
+                               [](const auto& shard) { return shard->groups().size() == 1; });
+  };
+  for (const std::uint32_t id : {0U, 1U, 2U, 3U}) place(id, false);
+  // Two of these three Raft groups have started on the same core.
+  for (const auto& [first, second] : {std::pair(1U, 2U), std::pair(1U, 3U), std::pair(2U, 3U)}) {
+    place(first, true);
+    place(second, true);
+    EXPECT_TRUE(each_core_has_one());
+    node(4).crash(sim::CrashKind::power);
+    node(4).boot();
+    await_move();
+    EXPECT_TRUE(each_core_has_one());
+    place(first, false);
+    place(second, false);
+  }
+}
+
+TEST_F(ReplicaMove, eight_nodes_bootstrap_only_while_all_of_them_are_empty) {
+  Cluster eight({.nodes = 8});
+  eight.configure = [](const Host&, shard::ShardOptions& options) {
+    options.broker.replication_factor = 3;
+    options.broker.balances = false;
+  };
+  const auto start_seven_empty = [&eight] {
+    for (std::uint32_t number = 1; number <= 7; ++number) eight.node(number).crash(sim::CrashKind::power);
+    for (std::uint32_t number = 1; number <= 7; ++number) {
+      eight.node(number).replace_disk();
+      eight.node(number).boot();
+    }
+    eight.run_for(2 * kSecond);
+  };
+  start_seven_empty();
+  EXPECT_EQ(eight.leader(RaftGroupId(0)), nullptr);
+  eight.node(8).boot();
+  eight.run_until("five nodes have the Raft group", [&] { return eight.healthy(); }, 30 * kSecond);
+  start_seven_empty();
+  EXPECT_EQ(eight.leader(RaftGroupId(0)), nullptr);
+}
+
 }  // namespace
 }  // namespace esc::failover

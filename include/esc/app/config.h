@@ -198,10 +198,11 @@ struct HttpConfig {
 struct TopicDefaults {
   bool auto_create = true;  // create unknown topics that Metadata or Produce requests name
   std::uint32_t default_partitions = 1;
-  std::int64_t retention_ms = 604'800'000;     // 7 days; -1 = no limit
-  std::int64_t retention_bytes = -1;           // per partition; -1 = no limit
-  std::uint64_t segment_bytes = 64 * kMiB;     // a partition's segment file is rolled at this size
-  std::uint32_t max_message_bytes = 1 * kMiB;  // limit for one record batch, before decompression
+  std::uint32_t default_replication_factor = 0;  // 0 = every node has every partition
+  std::int64_t retention_ms = 604'800'000;       // 7 days; -1 = no limit
+  std::int64_t retention_bytes = -1;             // per partition; -1 = no limit
+  std::uint64_t segment_bytes = 64 * kMiB;       // a partition's segment file is rolled at this size
+  std::uint32_t max_message_bytes = 1 * kMiB;    // limit for one record batch, before decompression
 };
 
 // [tuning.memory]: the memory budget of one data core. All of it is reserved at startup.

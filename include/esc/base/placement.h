@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
+#include "esc/base/units.h"
 
 namespace esc {
 
@@ -23,15 +25,34 @@ struct SettledMembers {
   static void describe(auto& fields, auto& self) { fields(self.term, self.index, self.incarnations); }
 };
 
+// The cause of a move. The planner gives all but the first (docs/decisions/0070-planner.md).
+enum class MoveReason : std::uint8_t { manual, repair, decommission, stalled, factor, rack, balance, leader };
+
+[[nodiscard]] constexpr std::string_view to_string(MoveReason reason) {
+  switch (reason) {
+    case MoveReason::manual: return "manual";
+    case MoveReason::repair: return "repair";
+    case MoveReason::decommission: return "decommission";
+    case MoveReason::stalled: return "stalled move";
+    case MoveReason::factor: return "replication factor";
+    case MoveReason::rack: return "rack";
+    case MoveReason::balance: return "balance";
+    case MoveReason::leader: return "leader balance";
+  }
+  return "unknown";
+}
+
 struct Placement {
   std::vector<NodeId> nodes{};    // the preferred leader first; empty selects every node of the cluster
   std::vector<NodeId> former{};   // the nodes before the move in progress; empty if there is none
   std::vector<NodeId> holders{};  // `former`, and the earlier targets of a move that was redirected
   Index since{};                  // the catalog index at which `nodes` was set
   SettledMembers settled{};
+  MoveReason reason = MoveReason::manual;  // of the last move
+  WallMs moved_at = 0;                     // when the last move began; 0 if there was none
   bool operator==(const Placement&) const = default;
   static void describe(auto& fields, auto& self) {
-    fields(self.nodes, self.former, self.holders, self.since, self.settled);
+    fields(self.nodes, self.former, self.holders, self.since, self.settled, self.reason, self.moved_at);
   }
 
   [[nodiscard]] bool moving() const { return !former.empty(); }

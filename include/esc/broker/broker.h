@@ -18,6 +18,7 @@ struct NodeReport;
 }
 
 namespace esc::controller {
+struct BalanceStatus;
 class CommittedCatalog;
 class Controller;
 }  // namespace esc::controller
@@ -98,6 +99,8 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] Authenticator& authenticator() { return *authenticator_; }
   [[nodiscard]] Quotas& quotas() { return *quotas_; }
   [[nodiscard]] peer::Rpc& rpc();
+  // The result is empty unless this core runs the controller and the node leads Raft group 0.
+  [[nodiscard]] controller::BalanceStatus balance_status() const;
   // Only the controller's core may use these five.
   [[nodiscard]] const controller::Controller* controller() const { return controller_.get(); }  // may be null
   [[nodiscard]] CatalogSource& catalog_source() { return *catalog_source_; }

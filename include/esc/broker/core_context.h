@@ -54,7 +54,7 @@ class CoreContext {
 
   [[nodiscard]] ClusterView& cluster() { return cluster_; }
   [[nodiscard]] const ClusterView& cluster() const { return cluster_; }
-  // Returns the highest replication factor of any Raft group.
+  // Returns the highest replication factor that a new topic can get.
   [[nodiscard]] std::size_t replication_factor() const;
   // Records whether this core's copy of the catalog (the cluster metadata) has caught up, and notifies the
   // core's Raft groups.

@@ -86,6 +86,8 @@ struct MoveReplicas {
   static constexpr bool kRepeatable = true;
   RaftGroupId group{};
   std::vector<NodeId> nodes{};  // as in Placement
+  // describe() omits the reason, because the planner's requests are never forwarded.
+  MoveReason reason = MoveReason::manual;
   bool operator==(const MoveReplicas&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.group, self.nodes); }
 };
@@ -96,6 +98,9 @@ struct SplitRaftGroup {
   RaftGroupId parent{};
   RaftGroupId child{};                // the number of Raft groups that the sender knows
   std::vector<std::string> topics{};  // the topics to pass; empty selects half of each topic
+  // The planner may set the number of equal Raft groups that the parent is to become. The child gets half of
+  // them, rounded down. describe() omits this field.
+  std::uint32_t parts = 2;
 
   bool operator==(const SplitRaftGroup&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.parent, self.child, self.topics); }

@@ -57,6 +57,9 @@ class Catalog {
   [[nodiscard]] const std::map<std::string, Topic, std::less<>>& topics() const { return topics_; }
   // Returns the node list. It is empty while the cluster still uses the nodes of the configuration file.
   [[nodiscard]] const NodeList& nodes() const { return nodes_; }
+  // Returns the nodes whose replicas must move away before their decommission can go on, sorted by id.
+  [[nodiscard]] const std::vector<NodeId>& draining() const { return draining_; }
+  [[nodiscard]] bool is_draining(NodeId node) const { return std::ranges::binary_search(draining_, node); }
   // Returns the dynamic settings, keyed by the node or consumer group to which they belong.
   [[nodiscard]] const std::map<SettingsOwner, Settings>& settings() const { return settings_; }
   [[nodiscard]] const Settings& settings_of(const SettingsOwner& owner) const;
@@ -115,6 +118,7 @@ class Catalog {
   CatalogChange apply_change(command::SettleMembers command);
   CatalogChange apply_change(command::BeginSplit command);
   CatalogChange apply_change(const command::FinishSplit& command);
+  CatalogChange apply_change(command::SetDraining command);
   // Returns the topic, or null if it was deleted.
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
@@ -123,6 +127,7 @@ class Catalog {
   std::map<std::string, Topic, std::less<>> topics_;
   std::map<TopicId, std::string> names_;
   NodeList nodes_;
+  std::vector<NodeId> draining_;
   std::map<SettingsOwner, Settings> settings_;
   std::vector<LeaderPreference> leader_preferences_;
   std::map<RaftGroupId, Placement> placements_;

@@ -232,11 +232,13 @@ struct SetLogouts {
 // Begins or redirects the move of a Raft group, and removes its leader preference. Requires feature level 4.
 struct BeginMove {
   RaftGroupId group;
-  std::vector<NodeId> nodes;  // these three fields are as in Placement
+  std::vector<NodeId> nodes;  // this field and the following ones are as in Placement
   std::vector<NodeId> former;
   std::vector<NodeId> holders;
+  MoveReason reason = MoveReason::manual;
+  WallMs moved_at = 0;
   static void describe(auto& fields, auto& self) {
-    fields(self.group, self.nodes, self.former, self.holders);
+    fields(self.group, self.nodes, self.former, self.holders, self.reason, self.moved_at);
   }
 };
 
@@ -267,6 +269,13 @@ struct FinishSplit {
   static void describe(auto& fields, auto& self) { fields(self.child); }
 };
 
+// Replaces Catalog::draining(). Requires feature level 4.
+struct SetDraining {
+  std::vector<NodeId> nodes;
+
+  static void describe(auto& fields, auto& self) { fields(self.nodes); }
+};
+
 }  // namespace command
 
 // The first byte of an encoded command is the 1-based position of its type in this list. New commands must
@@ -276,7 +285,7 @@ using CatalogCommand =
                  command::SetNodes, command::SetLeaderPreference, command::SetSettings,
                  command::SetRaftGroupCount, command::SetUser, command::DeleteUser, command::ChangeAcls,
                  command::SetQuota, command::SetUserOfLevel4, command::SetLogouts, command::BeginMove,
-                 command::SettleMembers, command::BeginSplit, command::FinishSplit>;
+                 command::SettleMembers, command::BeginSplit, command::FinishSplit, command::SetDraining>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.

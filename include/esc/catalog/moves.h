@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -29,7 +30,13 @@ using ClusterReports = std::map<NodeId, NodeReport>;
                                        const MoveReplicas& move);
 // Returns the command for a valid request, or nullopt if the Raft group already has that placement.
 [[nodiscard]] std::optional<command::BeginMove> begin_move(const Catalog& catalog, const NodeOptions& options,
-                                                           const MoveReplicas& move);
+                                                           const MoveReplicas& move, WallMs now);
+// With a replication factor, a further node must not get a replica of every Raft group. Returns a command
+// that keeps one of the `started` Raft groups on its current nodes, or nullopt if the node may now be added.
+[[nodiscard]] std::optional<command::BeginMove> pin_before_addition(const Catalog& catalog,
+                                                                    const NodeOptions& options,
+                                                                    std::span<const RaftGroupId> started,
+                                                                    WallMs now);
 // Returns a command if the reports end a move, or allow a node to delete a replica that is no longer a
 // member.
 [[nodiscard]] std::optional<command::SettleMembers> settle_members(const Catalog& catalog,

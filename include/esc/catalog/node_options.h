@@ -50,6 +50,9 @@ struct NodeOptions {
   bool serves_cut_off = false;  // an isolated node keeps using possibly stale users and ACLs
   bool auto_create_topics = true;
   std::int32_t default_partitions = 1;
+  std::uint8_t replication_factor = 0;  // 0 if unset; only the catalog's value has an effect
+  bool balances = true;                 // if false, the planner only repairs and drains
+  Nanos balance_delay = 600 * kSecond;  // how long a problem must last before the planner acts on it
   TopicSettings topic_defaults;
   Nanos connection_idle = 600 * kSecond;  // idle connection timeout; disabled if negative
   Nanos latency_budget = 0;               // the node's p99 budget for Produce requests; 0 if there is none

@@ -68,11 +68,12 @@ struct NodeReport {
   // The catalog that the sender offers to other nodes. Both are 0 while that catalog is out of date, and
   // while no Raft group has been moved.
   Index catalog_index{};
-  Term catalog_term{};  // see FeedStatus::term
+  Term catalog_term{};           // see FeedStatus::term
+  std::uint8_t file_factor = 0;  // the replication factor in the sender's configuration file, or 0
   bool operator==(const NodeReport&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.wall_ms, self.data_disk, self.wal_disk, self.load_percent, self.replicas, self.led,
-           self.catalog_index, self.catalog_term);
+           self.catalog_index, self.catalog_term, self.file_factor);
   }
 };
 

@@ -72,9 +72,9 @@ inline constexpr std::string_view kCutOffKey = "kafka.cut_off";
 void take_settings(const NodeOptions& of_file, const Catalog& catalog, NodeOptions& options);
 
 // Returns the settings after applying `changes`. If `replaces_all` is true, the existing settings are
-// discarded first. The authorization settings are kept even then, so that a tool that does not know them
-// cannot disable authorization by omitting them. An error message lists the accepted values or explains where
-// to set the key.
+// discarded first. The authorization settings and the replication factor are kept even then, so that a tool
+// that does not know them cannot disable them by omission. An error message lists the accepted values or
+// explains where to set the key.
 [[nodiscard]] Result<Settings> change_node_settings(const NodeOptions& of_file, const Settings& before,
                                                     const std::vector<ConfigChange>& changes,
                                                     bool replaces_all);

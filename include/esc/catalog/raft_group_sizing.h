@@ -6,9 +6,10 @@
 
 namespace esc::catalog {
 
-// The highest number to which a running cluster can grow. Each Raft group uses disk space and memory on
-// every node.
-inline constexpr std::uint32_t kRaftGroupsMax = 64;
+// The highest number to which splits can bring a cluster.
+inline constexpr std::uint32_t kRaftGroupsMax = 256;
+// The highest number that RaiseRaftGroupCount accepts. Each such Raft group starts on every node.
+inline constexpr std::uint32_t kRaisedRaftGroupsMax = 64;
 // Each Raft group has its own WAL and peer connections, so more of them make writes and messages smaller.
 inline constexpr std::uint32_t kRaftGroupsRecommendedMax = 12;
 

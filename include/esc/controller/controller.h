@@ -42,6 +42,7 @@ class Controller final : public catalog::Feed {
   // Returns true if no operation or callback is pending, so that the object may be destroyed.
   [[nodiscard]] bool idle() const;
   [[nodiscard]] bool leading() const;
+  [[nodiscard]] BalanceStatus balance_status() const;
   // Returns true if a new cluster is about to set its initial feature level.
   [[nodiscard]] bool initial_level_pending() const;
 

@@ -103,4 +103,11 @@ struct FeatureLevelRequest : Operation, ListNode<FeatureLevelRequest> {
   std::vector<NodeFeatureLevel> nodes;  // the result, with all nodes sorted by id
 };
 
+// What the planner is doing, for operators (catalog::Plan).
+struct BalanceStatus {
+  std::string_view state{};  // as in wire::NodeStatusResponse::balance_state
+  std::string activity{};
+  std::vector<std::string> obstacles{};
+};
+
 }  // namespace esc::controller

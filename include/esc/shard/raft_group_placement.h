@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "esc/base/ids.h"
@@ -23,6 +24,10 @@ class RaftGroupPlacement {
 
   // Places the Raft groups from size() to `groups` - 1. The others keep their cores.
   void extend(std::uint32_t groups, LeaderShare share);
+  // Gives the Raft group a less loaded core, for a node that has only some Raft groups. `present` tells
+  // which. The first `initial` Raft groups count less, because they usually have only coordinators in such a
+  // cluster. Returns false if the core stays the same.
+  bool relieve(RaftGroupId id, std::uint32_t initial, const std::function<bool(RaftGroupId)>& present);
   [[nodiscard]] std::uint32_t size() const { return static_cast<std::uint32_t>(cores_.size()); }
   // Returns core 0 for Raft group 0 and for an unknown id.
   [[nodiscard]] CoreId core_of(RaftGroupId id) const {

@@ -88,8 +88,11 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   // RaftGroupGrowth, ReplicaMoves, ReplicaSplits and LayoutFile use the following functions.
   [[nodiscard]] RaftGroupManager& group_manager() { return groups_; }
   [[nodiscard]] ReplicaMoves& moves() { return *moves_; }
+  [[nodiscard]] RaftGroupGrowth& growth() { return *growth_; }  // only on core 0
   [[nodiscard]] const RaftGroupPlacement& placement() const { return placement_; }
   [[nodiscard]] LeaderShare leader_share() const;
+  // Calls RaftGroupPlacement::relieve() with the Raft groups that the catalog places on this node.
+  bool relieve(RaftGroupPlacement& placement, RaftGroupId id, const catalog::Catalog& catalog) const;
   void raise_group_count(catalog::RaftGroupCount count, const RaftGroupPlacement& placement);
   // Runs the call on this core if `thread` is null.
   void run_on_side_thread(SideThreadPool* thread, broker::SideCall& call);
@@ -115,6 +118,8 @@ class Shard final : private broker::Router, private replica::RaftGroupOwner, pri
   // io::AcceptHandler. Core 0 distributes connections to the cores round-robin.
   void on_accepted(io::AcceptedSocket socket) override;
 
+  // Spreads the replicas that are on the disk over the cores, if some are absent.
+  void spread_replicas();
   // Copies the cores of `placement_` to the router.
   void route_groups();
   void pin();

@@ -197,7 +197,7 @@ void handle_describe_nodes(Broker& broker, Request& request) {
                 .peer_port = record.peer_port,
                 .rack = record.rack,
                 .gone = known[i].gone,
-                .leaving = record.leaving};
+                .leaving = record.leaving || broker.context().cluster().catalog().is_draining(record.node)};
   }
   wire::DescribeNodesResponse response;
   response.node_id = to_wire(broker.context().options().node);

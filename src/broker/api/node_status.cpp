@@ -16,6 +16,8 @@
 #include "../requests/respond.h"
 #include "esc/broker/process_inspector.h"
 #include "esc/catalog/placement.h"
+#include "esc/catalog/replication_factor.h"
+#include "esc/controller/operations.h"
 #include "esc/io/disk_report.h"
 #include "esc/obs/short_histogram.h"
 #include "handlers.h"
@@ -48,6 +50,7 @@ struct Pace {
   std::uint64_t produced_bytes = 0;
   std::uint64_t fetched_bytes = 0;
   std::vector<StatusResponse::Core> cores{};
+  controller::BalanceStatus balance{};
 };
 
 bool is_still_authorized(Broker& broker, Request& request, Index authorization_known);
@@ -159,11 +162,14 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
       broker.context().router(),
       [room](Broker& target) {
         describe_groups(target, room);
-        return measure(target.context());
+        Pace pace = measure(target.context());
+        pace.balance = target.balance_status();
+        return pace;
       },
       [&broker, &request, room, canaries = std::move(canaries),
        sections = std::move(sections)](const auto& cores) {
         Pace total;
+        total.balance = cores[kControllerCore.value()].answer.balance;
         for (const auto& core : cores) {
           total.disk.direct_writes += core.answer.disk.direct_writes;
           total.disk.direct_write_ns += core.answer.disk.direct_write_ns;
@@ -204,6 +210,10 @@ void describe_placements(CoreContext& context, Request& request, std::span<Statu
     StatusResponse::Group& answer = groups[id.value()];
     answer.placed_nodes = on_wire(placement.nodes);
     answer.former_nodes = on_wire(placement.former);
+    if (placement.moving()) {
+      answer.move_reason = to_string(placement.reason);
+      answer.move_ms = std::max<WallMs>(context.router().time() - placement.moved_at, 0);
+    }
     if (context.cluster().catalog().is_new_child(id))
       answer.split_from = static_cast<std::int32_t>(context.cluster().catalog().split()->parent.value());
     answer.absent = answer.disk == StatusResponse::kDiskUnknown;  // no core has described it
@@ -302,6 +312,12 @@ void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> 
                       .rejected = visible_subject(access, use.rejected)});
   }
   response.limits = limits;
+  response.replication_factor =
+      static_cast<std::int32_t>(catalog::replication_factor(broker.context().cluster().catalog()));
+  const std::vector<wire::String> obstacles(total.balance.obstacles.begin(), total.balance.obstacles.end());
+  response.balance_state = total.balance.state;
+  response.balance_activity = total.balance.activity;
+  response.balance_obstacles = obstacles;
   if (options.inspector != nullptr) options.inspector->describe_process(response);
   respond_with_sections(broker, request, response, sections);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "esc/catalog/node_settings.h"
+#include "esc/catalog/replication_factor.h"
 #include "esc/catalog/topic_keys.h"
 
 namespace esc::broker {
@@ -62,6 +63,14 @@ std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
     setting.type = key.type;
     setting.documentation = key.documentation;
     add_dynamic_layers(context, key.name, own, setting);
+    if (key.name == catalog::kReplicationFactorKey) {
+      // Tools create topics with this value, so it shows the number of replicas that the cluster can give
+      // them.
+      const std::string replicas = std::to_string(context.replication_factor());
+      setting.add_file(key.name, replicas, replicas);
+      setting.layers.front().value = replicas;
+      continue;
+    }
     setting.add_file(key.name, value_of(key, context.file_options()), value_of(key, built_in));
     if (!catalog::check_against_file(context.file_options(), key.name, setting.layers.front().value))
       std::ranges::stable_partition(setting.layers,
@@ -72,12 +81,6 @@ std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
     add_dynamic_layers(context, throttle, own, setting);
     if (!setting.layers.empty()) all.push_back(std::move(setting));
   }
-  const std::string replicas = std::to_string(context.replication_factor());
-  add_fixed(all, {.key = "default.replication.factor",
-                  .value = replicas,
-                  .unless_set = replicas,
-                  .type = catalog::ConfigType::int32,
-                  .meaning = "Replication factor of new topics"});
   add_fixed(all, {.key = "node.id",
                   .value = std::to_string(context.options().node.value()),
                   .unless_set = {},

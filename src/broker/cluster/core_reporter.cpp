@@ -21,7 +21,11 @@ bool awaits_catalog_index(const catalog::Catalog& catalog) {
 
 void StoredBytes::step(const replica::RaftGroup& group) {
   const std::vector<replica::Partition*>& partitions = group.partitions();
-  const std::size_t end = std::min(partitions.size(), next_ + kPartitionsPerStep);
+  // After a split, the planner needs the new sizes at once.
+  const std::size_t before = std::exchange(partitions_, partitions.size());
+  const bool renews = std::max(before, partitions_) - std::min(before, partitions_) > kPartitionsPerStep;
+  if (renews) sum_ = next_ = 0;
+  const std::size_t end = renews ? partitions_ : std::min(partitions_, next_ + kPartitionsPerStep);
   for (; next_ < end; ++next_) sum_ += partitions[next_]->stored_bytes();
   if (next_ < partitions.size()) return;
   bytes_ = std::exchange(sum_, 0);

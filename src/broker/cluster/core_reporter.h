@@ -25,6 +25,7 @@ class StoredBytes {
 
  private:
   std::size_t next_ = 0;
+  std::size_t partitions_ = 0;  // at the last step
   std::uint64_t sum_ = 0;
   std::uint64_t bytes_ = 0;
 };

@@ -78,7 +78,8 @@ catalog::NodeReport ReportExchange::own_report() const {
   const io::DiskSpaces disks = io::report_disk(context_.env().disk).space;
   catalog::NodeReport report{.wall_ms = context_.env().clock.wall_ms(),
                              .data_disk = {disks.data.total_bytes, disks.data.free_bytes},
-                             .wal_disk = {disks.log.total_bytes, disks.log.free_bytes}};
+                             .wal_disk = {disks.log.total_bytes, disks.log.free_bytes},
+                             .file_factor = context_.file_options().replication_factor};
   if (const ClusterView& cluster = context_.cluster();
       cluster.current() && !cluster.catalog().placements().empty()) {
     report.catalog_index = cluster.catalog().applied();

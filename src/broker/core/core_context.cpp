@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "esc/catalog/placement.h"
+#include "esc/catalog/replication_factor.h"
 #include "settings.h"
 
 namespace esc::broker {
@@ -67,7 +68,8 @@ std::size_t CoreContext::replication_factor() const {
   std::size_t most = 0;
   for (RaftGroupId id(0); id.value() < cluster_.group_count(); ++id)
     most = std::max(most, catalog::placed_count(cluster_.catalog(), cluster_.nodes().size(), id));
-  return most;
+  const std::size_t factor = catalog::replication_factor(cluster_.catalog());
+  return factor == 0 ? most : std::min(most, factor);
 }
 
 void CoreContext::set_catalog_current(bool current) {

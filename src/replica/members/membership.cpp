@@ -59,13 +59,15 @@ std::pair<std::string_view, std::string_view> explain_wait(const RaftGroupOption
         "for member_* messages in the leader's server log"};
   }
   if (!options.members.voters.empty()) {
-    return {"a new cluster bootstraps when all voters in cluster.nodes are connected",
+    return {"a new cluster bootstraps when all nodes in cluster.nodes are connected",
             "start the missing nodes; look for peer_* messages in their server logs"};
   }
   if (options.peers.size() >= raft::kVotersMax) {
-    return {"there are more than seven nodes, so this node can only join an existing cluster",
-            "start the cluster's nodes and run esctl node add; for a new cluster, first list at most seven "
-            "nodes in cluster.nodes"};
+    return {
+        "there are more than seven nodes and no replication factor, so this node can only join an existing "
+        "cluster",
+        "start the cluster's nodes and run esctl node add; for a new cluster, set "
+        "topics.default_replication_factor"};
   }
   return {"cluster.join is set, so this node waits until it is added to the cluster",
           "start the cluster's nodes and run esctl node add; look for peer_* messages in the server log"};
@@ -230,6 +232,9 @@ raft::Configuration Membership::view() const {
   const raft::Configuration& configured = group_.context.options.members;
   raft::Configuration members;
   if (!configured.is_voter(group_.context.options.node)) return members;
+  // With more nodes than voters, any other node may have the only data of the Raft group.
+  const auto may_have_data = [](const Peer& peer) { return !peer.heard || knows_history(peer.status.state); };
+  if (peers_.size() >= raft::kVotersMax && std::ranges::any_of(peers_, may_have_data)) return members;
   members.voters = configured.voters;
   for (const NodeId voter : configured.voters) {
     raft::Incarnation incarnation = file_.incarnation;

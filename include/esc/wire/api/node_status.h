@@ -131,6 +131,8 @@ struct NodeStatusResponse {
     Array<std::int32_t> former_nodes{};  // the nodes before the move in progress; empty if there is none
     std::int64_t stored_bytes = -1;      // the size of the replica's records; -1 if not reported
     std::int32_t split_from = -1;  // the parent, while the split that creates this Raft group is unfinished
+    String move_reason{};          // empty unless the Raft group is moving
+    std::int64_t move_ms = -1;     // the time since that move began
 
     // Returns false for a Raft group that was added and still waits until every node has opened it, and for
     // a child that its split has yet to create.
@@ -172,6 +174,8 @@ struct NodeStatusResponse {
       field(10, "former_nodes", self.former_nodes, {.since = 0});
       field(11, "stored_bytes", self.stored_bytes, {.since = 0});
       field(12, "split_from", self.split_from, {.since = 0});
+      field(13, "move_reason", self.move_reason, {.since = 0});
+      field(14, "move_ms", self.move_ms, {.since = 0});
     }
   };
 
@@ -342,6 +346,12 @@ struct NodeStatusResponse {
   Array<AbortMarkers> abort_markers{};
   Array<Document> documents{};
   Array<LatencyBudget> latency_budgets{};
+  std::int32_t replication_factor = 0;  // 0 if the cluster has none
+  // Only the controller reports the next three fields. The state is "off" without a replication factor,
+  // "paused" with balance=off, "balanced", "working", or "blocked" if there are obstacles.
+  String balance_state{};
+  String balance_activity{};
+  Array<String> balance_obstacles{};
   // The following fields belong to kSlowRequests.
   ErrorCode slow_error = ErrorCode::none;
   std::int64_t recorded_since_ms = 0;
@@ -403,6 +413,10 @@ struct NodeStatusResponse {
     field(39, "slow_timelines", self.slow_timelines, {.since = 0});
     field(40, "slow_topics", self.slow_topics, {.since = 0});
     field(41, "uses_epoll", self.uses_epoll, {.since = 0});
+    field(42, "replication_factor", self.replication_factor, {.since = 0});
+    field(43, "balance_state", self.balance_state, {.since = 0});
+    field(44, "balance_activity", self.balance_activity, {.since = 0});
+    field(45, "balance_obstacles", self.balance_obstacles, {.since = 0});
   }
 };
 
