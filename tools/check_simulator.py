@@ -17,6 +17,7 @@ SEEDS_LANES = 100           # and again, each twice, with the datagram path betw
 SEEDS_SECURED = 100         # and again, with users whose permissions are revoked and restored
 SEEDS_MOVES = 150           # and again, with Raft groups that move between five nodes
 SEEDS_SPLITS = 150          # and again, with Raft groups that split
+SEEDS_SCALED = 30           # and again, with nine nodes on which the planner places the Raft groups
 SEEDS_JUNK = 100            # and again, with junk in new and freed memory, which is five times as slow
 
 
@@ -68,6 +69,7 @@ def run_simulator(runner: Runner) -> Outcome:
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_LANES), "--lanes"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_MOVES), "--once", "--moves"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_SPLITS), "--once", "--splits"),
+        lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_SCALED), "--once", "--scaled"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_JUNK), "--once", env={"MALLOC_CONF": "junk:true"}),
         lambda: run_seeds(runner, RELEASE, SEEDS_TWICE),
         lambda: run_seeds(runner, RELEASE, SEEDS_ONCE, "--once"),

@@ -104,7 +104,7 @@ Client::Source Client::choose_source(std::int32_t partition) {
   if (!world_.scenario.racks || prng_.chance(1, 3)) return {.node = leader, .rack = {}};
   const NodeId any(static_cast<std::uint32_t>(prng_.between(1, world_.scenario.nodes)));
   const NodeId node = prng_.chance(1, 4) ? leader : any;
-  return {.node = node, .rack = rack_of(any.value()), .any_replica = node == any};
+  return {.node = node, .rack = rack_of(world_.scenario, any.value()), .any_replica = node == any};
 }
 
 bool Client::led_together(std::int32_t partition, std::int32_t other) const {

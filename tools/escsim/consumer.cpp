@@ -190,7 +190,8 @@ void Consumer::take(const PendingRequest& asked, const Wanted& wanted,
                     partition, result.high_watermark, asked.source.node.value(), wanted.high_watermark));
   }
   if (result.preferred_read_replica >= 0 &&
-      (rack_of(static_cast<std::uint32_t>(result.preferred_read_replica)) != asked.source.rack ||
+      (rack_of(world_.scenario, static_cast<std::uint32_t>(result.preferred_read_replica)) !=
+           asked.source.rack ||
        !result.records.bytes.empty()))
     return world_.model.fail(fmt::format("{}: partition {}: wrong read replica", name_, partition));
   if (!asked.source.any_replica) watermarks_[at] = result.high_watermark;

@@ -70,6 +70,13 @@ void configure_moves(const World& world, broker::BrokerOptions& broker) {
   broker.move_window = {.duration = world.injected_bug == nullptr ? kMillisecond : 0, .calls = 1};
 }
 
+void configure_placement(const Scenario& s, broker::BrokerOptions& broker) {
+  if (s.racks) broker.rack = rack_of(s, broker.node.value());
+  if (!s.scaled()) return;
+  broker.replication_factor = 3;
+  broker.balance_delay = s.balance_delay;
+}
+
 // For those who log in, and for administrators.
 void add_listeners(shard::ShardOptions& options) {
   options.more_listeners = {{.host = options.listen_host, .port = kLoginPort},
@@ -85,8 +92,8 @@ std::string directory_of(std::uint32_t number) {
   return "/node-" + std::to_string(number);
 }
 
-std::string rack_of(std::uint32_t number) {
-  return "rack-" + std::to_string(number);
+std::string rack_of(const Scenario& scenario, std::uint32_t number) {
+  return "rack-" + std::to_string(scenario.scaled() ? (number - 1) / 3 : number);
 }
 
 Host::Host(World& world, std::uint32_t number, Prng prng)
@@ -132,7 +139,8 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   replica::RaftGroupOptions& group = options.group;
   group.node = node();
   group.level_max = ran_;
-  for (std::uint32_t member = 1; lists_others && booted_as_ != Role::joining && member <= listed; ++member)
+  const std::uint32_t voters = lists_others && booted_as_ != Role::joining ? listed : 0;
+  for (std::uint32_t member = 1; member <= voters && !group.members.voters.full(); ++member)
     group.members.voters.push_back(NodeId(member));
   group.began_alone = began_alone_;
   group.cluster_id = kClusterNumber;
@@ -153,7 +161,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker::BrokerOptions& broker = options.broker;
   broker.node = node();
   broker.cluster_id = kClusterId;
-  if (s.racks) broker.rack = rack_of(number_);
+  configure_placement(s, broker);
   broker.copy_bytes_per_second = s.copy_bytes_per_second;
   for (std::uint32_t member = 1; lists_others && member <= listed; ++member)
     broker.nodes.push_back({.node = NodeId(member),

@@ -49,7 +49,7 @@ enum class Role : std::uint8_t {
 
 // Returns a host's data directory in its simulated file system.
 [[nodiscard]] std::string directory_of(std::uint32_t number);
-[[nodiscard]] std::string rack_of(std::uint32_t number);
+[[nodiscard]] std::string rack_of(const Scenario& scenario, std::uint32_t number);
 
 // What every part of one simulation shares.
 struct World {

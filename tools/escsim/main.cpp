@@ -74,7 +74,7 @@ int run(int argc, char** argv) {
   app.add_option("--jobs", options.farm.jobs, "Number of parallel processes")->check(CLI::Range(1, 256));
   app.add_option("--nodes", options.farm.simulation.nodes,
                  "Nodes per cluster; 0 derives the number from the seed")
-      ->check(CLI::Range(0, 5));
+      ->check(CLI::Range(0, 9));
   app.add_option("--time", options.seconds,
                  "Virtual seconds of fault injection; 0 derives the time from the seed");
   app.add_option("--inject", options.injected_bug, "Inject the named bug; see --list-bugs");

@@ -1,9 +1,14 @@
 #include "move_checks.h"
 
+#include <fmt/ranges.h>
+
+#include <set>
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "esc/controller/controller.h"
 #include "esc/replica/raft_group_directory.h"
 
 namespace esc::escsim {
@@ -38,6 +43,25 @@ std::string unfinished_move(const std::vector<std::unique_ptr<Host>>& hosts, Raf
     std::vector<io::DirectoryEntry> entries;
     if (!host->is_placed(id) && host->files().list(directory, entries) == 0)
       return problem("has not been deleted");
+  }
+  return {};
+}
+
+std::string unbalanced(const Scenario& scenario, const std::vector<std::unique_ptr<Host>>& hosts) {
+  controller::BalanceStatus status;
+  for (const auto& host : hosts) {
+    const controller::Controller* const local = host->shards().front()->broker().controller();
+    if (local != nullptr && local->leading()) status = local->balance_status();
+  }
+  if (status.state != "balanced")
+    return fmt::format("the planner is {}: {} {}", status.state, status.activity, status.obstacles);
+  for (RaftGroupId id(0); id.value() < scenario.groups; ++id) {
+    const std::vector<NodeId> nodes = hosts.front()->placement(id).nodes;
+    std::set<std::string> racks;
+    for (const NodeId node : nodes) racks.insert(rack_of(scenario, node.value()));
+    const bool is_initial = id.value() < scenario.groups - scenario.later_groups;
+    if (nodes.size() != (is_initial ? 5U : 3U) || racks.size() != 3)
+      return fmt::format("Raft group {} has {} replicas in {} racks", id.value(), nodes.size(), racks.size());
   }
   return {};
 }
@@ -78,7 +102,8 @@ void Host::observe_members(const replica::RaftGroup& group, Seen& seen) {
                                   group.id().value()));
   }
   // The child of a split has a placement even if it is on all nodes, of which the operator may leave one.
-  const bool may_shrink = world_.scenario.nodes_change && world_.scenario.move_every == 0;
+  const bool may_shrink =
+      world_.scenario.nodes_change && world_.scenario.move_every == 0 && !world_.scenario.scaled();
   if (newest > Index(0) && group.leading() && !may_shrink)
     world_.model.committed_members(group.id(), core.commit_index(),
                                    core.configurations().in_force_at(core.commit_index()));

@@ -16,4 +16,9 @@ namespace esc::escsim {
 // Returns why the last move of the Raft group is not complete on all nodes, or an empty string if it is.
 [[nodiscard]] std::string unfinished_move(const std::vector<std::unique_ptr<Host>>& hosts, RaftGroupId id);
 
+// Returns why the planner has not finished, or how its result breaks a rule. Requires that no move is
+// running.
+[[nodiscard]] std::string unbalanced(const Scenario& scenario,
+                                     const std::vector<std::unique_ptr<Host>>& hosts);
+
 }  // namespace esc::escsim

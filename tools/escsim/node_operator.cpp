@@ -23,7 +23,9 @@ Nanos NodeOperator::work(Nanos now) {
   if (now < next_) return next_;
   // Two voters at least stay, so that nobody can be the last one that has everything.
   const bool enough = out_.size() == (world_.scenario.nodes - 1) / 2;
-  const auto node = static_cast<std::uint32_t>(prng_.between(1, world_.scenario.nodes));
+  auto node = static_cast<std::uint32_t>(prng_.between(1, world_.scenario.nodes));
+  // With fewer than five nodes, the planner could end with another number of Raft groups.
+  if (world_.scenario.scaled() && touched_.size() + 5 >= world_.scenario.nodes) node = *touched_.begin();
   if (enough || (!out_.empty() && prng_.chance(1, 2))) {
     ask(Request::kAdd, *std::next(out_.begin(), static_cast<std::ptrdiff_t>(prng_.below(out_.size()))));
   } else {

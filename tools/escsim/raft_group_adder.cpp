@@ -1,5 +1,7 @@
 #include "raft_group_adder.h"
 
+#include "esc/catalog/replication_factor.h"
+#include "esc/wire/api/incremental_alter_configs.h"
 #include "esc/wire/api/raise_groups.h"
 #include "esc/wire/api/split_raft_group.h"
 #include "esc/wire/api/upgrade.h"
@@ -11,7 +13,7 @@ Nanos RaftGroupAdder::work(Nanos now) {
   if (next_ == 0) next_ = now + prng_.between(1, world_.scenario.chaos_time / 2);
   if (now < next_) return next_;
   asking_ = true;
-  world_.scenario.splits ? split() : raise_count();
+  world_.scenario.scaled() ? enable_planner() : world_.scenario.splits ? split() : raise_count();
   return now + 50 * kMillisecond;
 }
 
@@ -48,6 +50,28 @@ void RaftGroupAdder::split() {
     ++added_;
     next_ += prng_.between(0, world_.scenario.chaos_time / 3);
   });
+}
+
+// Does what an operator would do if the cluster has not taken the replication factor from its files.
+void RaftGroupAdder::enable_planner() {
+  using Resource = wire::IncrementalAlterConfigsRequest::Resource;
+  const std::array configs = {Resource::Config{catalog::kReplicationFactorKey, 0, "3"},
+                              Resource::Config{catalog::kReduceReplicasKey, 0, "true"}};
+  const Resource resource{
+      .resource_type = catalog::SettingsOwner::kNode, .resource_name = "", .configs = configs};
+  any_link()->call(wire::IncrementalAlterConfigsRequest{.resources = {&resource, 1}}, 0, kCallTimeout,
+                   [this](const ByteView* body) {
+                     asking_ = false;
+                     next_ = loop_->now() + 50 * kMillisecond;
+                     if (body == nullptr) return;
+                     const Reply<wire::IncrementalAlterConfigsResponse> answer(*body, 0);
+                     if (!answer || answer->responses.size() != 1)
+                       return world_.model.fail(name_ + ": malformed response");
+                     const wire::ErrorCode code = answer->responses[0].error_code;
+                     world_.trace.event(name_, "sets the replication factor: {}", wire::to_string(code));
+                     if (code == wire::ErrorCode::none) added_ = world_.scenario.later_groups;
+                     if (code == wire::ErrorCode::invalid_config) finalize();
+                   });
 }
 
 // A new cluster that crashes in its first moments may stay at feature level 1.

@@ -1,5 +1,5 @@
-// A simulated operator that runs `esctl cluster raft-groups` or `esctl cluster split` at random times, until
-// the cluster has all Raft groups of the scenario.
+// A simulated operator that runs `esctl cluster raft-groups`, `esctl cluster split` or `esctl balance` at
+// random times, until the cluster has all Raft groups of the scenario.
 #pragma once
 
 #include "client.h"
@@ -15,6 +15,7 @@ class RaftGroupAdder final : public Client {
   Nanos work(Nanos now) override;
   void raise_count();
   void split();
+  void enable_planner();
   void finalize();
 
   bool asking_ = false;

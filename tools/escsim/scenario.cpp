@@ -239,6 +239,25 @@ Scenario with_splits(std::uint64_t seed, std::uint32_t nodes) {
   return s;
 }
 
+// The planner ends with one Raft group per node besides the initial ones.
+Scenario with_planner(std::uint64_t seed, std::uint32_t nodes) {
+  Prng prng = Prng(seed).fork(76);
+  Scenario s = with_moves(seed, nodes == 0 ? 9 : nodes);
+  const std::uint32_t first = s.groups - s.later_groups;
+  s.frame_arena_bytes /= s.groups;
+  s.later_groups = s.nodes;
+  s.groups = first + s.later_groups;
+  s.frame_arena_bytes *= 4;
+  s.automatic_group_count = false;
+  s.balance_delay = prng.between(300, 3000) * kMillisecond;
+  s.move_every = 0;
+  s.racks = true;
+  s.partitions = static_cast<std::int32_t>(prng.between(4, 9));
+  s.down_max = static_cast<std::uint32_t>(prng.between(1, 2));
+  s.chaos_time = prng.between(4, 9) * kSecond;
+  return s;
+}
+
 // A third of the seeds have a consumer group, so that the others stay as dense as they were.
 std::uint32_t choose_members(Prng prng) {
   return prng.chance(1, 3) ? static_cast<std::uint32_t>(prng.between(2, 4)) : 0;
@@ -287,8 +306,8 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if (age == Age::datagram_paths) return with_datagram_paths(seed, nodes);
   if (age == Age::moves) return with_moves(seed, nodes);
   if (age == Age::splits) return with_splits(seed, nodes);
+  if (age == Age::scaled) return with_planner(seed, nodes);
   const bool plain = age == Age::plain;
-  const bool sound = age == Age::sound;
   Prng prng = Prng(seed).fork(1);
   Scenario s;
   const std::uint64_t draw = prng.below(16);
@@ -317,8 +336,8 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if (!plain) choose_idempotence(s, Prng(seed).fork(9));
   if (!plain) choose_events(s, Prng(seed).fork(10));
   s.rot_every = plain ? 0 : choose_rot(s, Prng(seed).fork(12));
-  if (sound) s.rot_every = 0;
-  if (plain || sound) return s;
+  if (age == Age::sound) s.rot_every = 0;
+  if (plain || age == Age::sound) return s;
   s.nodes_change = choose_operator(s, Prng(seed).fork(13));
   bound_work(s, Prng(seed).fork(14));
   if (age == Age::steady) return s;
@@ -392,7 +411,7 @@ std::string Scenario::describe() const {
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
       "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={} move={}ms "
-      "splits={}{}",
+      "splits={} balance_delay={}ms{}",
       nodes, cores, groups, later_groups, partitions, producers, idempotent_producers, event_producers,
       group_members, lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay),
       segment_bytes, ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after),
@@ -404,7 +423,7 @@ std::string Scenario::describe() const {
       topic_changes, rule_changes, ms(unreadable_every), wide_requests, ms(grows_after), ms(forced_after),
       upgrades, forgets, days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after),
       append_time, ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
-      output_compacted, fetch_sessions, racks, ms(move_every), splits,
+      output_compacted, fetch_sessions, racks, ms(move_every), splits, ms(balance_delay),
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

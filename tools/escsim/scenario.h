@@ -21,6 +21,7 @@ struct Scenario {
   std::uint32_t later_groups = 0;      // how many of them are added after the bootstrap
   bool splits = false;                 // splits add those Raft groups
   bool automatic_group_count = false;  // the new cluster adds them without an operator
+  Nanos balance_delay = 0;  // unless 0, the replication factor is 3, and the planner adds those Raft groups
   std::int32_t partitions = 2;
   std::uint32_t producers = 2;
   std::uint32_t idempotent_producers = 0;  // of these
@@ -119,6 +120,7 @@ struct Scenario {
   std::uint32_t ambush_one_in = 0;
   Nanos ambush_delay_max = 0;  // after that moment
 
+  [[nodiscard]] bool scaled() const { return balance_delay > 0; }
   [[nodiscard]] std::string describe() const;
 };
 
@@ -141,6 +143,7 @@ enum class Age : std::uint8_t {
   datagram_paths,  // the newest, with the datagram path between nodes
   moves,           // the newest, with five nodes between which Raft groups move
   splits,          // the newest, with splits of Raft groups, and in half of the seeds with moves
+  scaled,          // the newest, with nine nodes in three racks, on which the planner places the Raft groups
 };
 
 // Those that a flag, or a word in a list of seeds, asks for.
@@ -181,6 +184,7 @@ inline constexpr std::array kAges = {
             "Enable the datagram path, and drop, duplicate, damage and reorder datagrams"},
     AgeName{Age::moves, "moves", "Move Raft groups between five nodes"},
     AgeName{Age::splits, "splits", "Split Raft groups, and in half of the seeds move them too"},
+    AgeName{Age::scaled, "scaled", "Run nine nodes with a replication factor of 3"},
 };
 
 // The same seed always gives the same scenario. `nodes` 0: the seed decides.

@@ -397,6 +397,7 @@ std::string Simulation::converged() const {
     }
   }
   if (std::string why = outdated_report(hosts_); !why.empty()) return why;
+  if (std::string why = scenario_.scaled() ? unbalanced(scenario_, hosts_) : ""; !why.empty()) return why;
   if (tenant_ == nullptr) return {};
   return passing_topic();
 }
