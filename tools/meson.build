@@ -7,7 +7,7 @@ esctl_sources = [configure_file(input: 'esctl/completion_scripts.cpp.in', output
 esctl_sources += files(
   'esctl/acl_admin.cpp', 'esctl/acl_import.cpp', 'esctl/acl_line.cpp', 'esctl/acl_words.cpp', 'esctl/administrator.cpp', 'esctl/canary.cpp',
   'esctl/certificate_authority.cpp', 'esctl/client.cpp', 'esctl/cluster_client.cpp', 'esctl/cluster_groups.cpp', 'esctl/cluster_line.cpp',
-  'esctl/cluster_placement.cpp',
+  'esctl/balance.cpp', 'esctl/cluster_placement.cpp', 'esctl/group_placement.cpp',
   'esctl/cluster_status.cpp', 'esctl/cluster_upgrade.cpp', 'esctl/command_line.cpp', 'esctl/config_admin.cpp', 'esctl/config_line.cpp',
   'esctl/connection_settings.cpp', 'esctl/context_admin.cpp', 'esctl/context_line.cpp', 'esctl/context_store.cpp', 'esctl/debug_bundle.cpp',
   'esctl/debug_line.cpp', 'esctl/dev.cpp', 'esctl/disk_view.cpp', 'esctl/drill.cpp', 'esctl/drill_check.cpp', 'esctl/drill_writer.cpp',

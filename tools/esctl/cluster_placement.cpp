@@ -1,10 +1,7 @@
 // cluster placement, move and split: the nodes that have the replicas of each Raft group.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <iterator>
-#include <map>
 #include <thread>
 #include <utility>
 
@@ -13,6 +10,7 @@
 #include "esc/base/moment.h"
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/split_raft_group.h"
+#include "group_placement.h"
 #include "json.h"
 #include "node_status.h"
 #include "outcome.h"
@@ -21,95 +19,6 @@
 namespace esc::esctl {
 
 namespace {
-
-using NodeIds = std::vector<std::int32_t>;
-
-struct GroupPlacement {
-  std::size_t group = 0;
-  std::size_t cluster_nodes = 0;
-  NodeIds nodes{};  // all nodes of the cluster if `on_all_nodes`
-  bool on_all_nodes = true;
-  NodeIds former{};              // empty unless the Raft group is moving
-  std::int32_t split_from = -1;  // the parent, until the split has finished
-  std::int32_t leader = -1;
-  NodeIds voters{};
-  std::int64_t partitions = -1;
-  std::int64_t bytes = -1;  // of the leader's replica
-  // The bytes on each placed node that is not a voter yet, and -1 for each placed node that does not respond.
-  std::map<std::int32_t, std::int64_t> copies{};
-};
-
-// The controller has the newest catalog.
-const GroupReport* newest_placement(const ClusterReport& report, std::size_t group) {
-  const NodeReport* const controller = report.leader_of(0);
-  if (controller != nullptr && group < controller->groups.size()) return &controller->groups[group];
-  const auto any = std::ranges::find_if(
-      report.nodes, [group](const NodeReport& node) { return group < node.groups.size(); });
-  return any == report.nodes.end() ? nullptr : &any->groups[group];
-}
-
-// Also counts a child that its split has yet to create.
-std::size_t placed_groups(const ClusterReport& report) {
-  const GroupReport* const next = newest_placement(report, report.groups());
-  return report.groups() + (next != nullptr && next->split_from >= 0 ? 1 : 0);
-}
-
-GroupPlacement placement_of(const ClusterReport& report, std::size_t group) {
-  GroupPlacement placement{.group = group, .cluster_nodes = report.nodes.size()};
-  if (const GroupReport* const known = newest_placement(report, group)) {
-    placement.nodes = known->placed_nodes;
-    placement.former = known->former_nodes;
-    placement.split_from = known->split_from;
-    placement.partitions = known->topic_partitions;
-  }
-  placement.on_all_nodes = placement.nodes.empty();
-  if (placement.on_all_nodes)
-    std::ranges::transform(report.nodes, std::back_inserter(placement.nodes), &NodeReport::id);
-  const NodeReport* const leader = report.leader_of(group);
-  if (leader == nullptr) return placement;
-  const GroupReport& lead = leader->groups[group];
-  placement.leader = leader->id;
-  placement.voters = lead.voters.empty() ? NodeIds{leader->id} : lead.voters;
-  placement.bytes = lead.stored_bytes;
-  for (const NodeReport& node : report.nodes) {
-    if (std::ranges::count(placement.nodes, node.id) == 0) continue;
-    if (group >= node.groups.size())
-      placement.copies[node.id] = -1;
-    else if (std::ranges::count(placement.voters, node.id) == 0)
-      placement.copies[node.id] = std::max<std::int64_t>(node.groups[group].stored_bytes, 0);
-  }
-  return placement;
-}
-
-std::string ids_text(const NodeIds& nodes) {
-  return fmt::format("{}", fmt::join(nodes, ","));
-}
-
-std::string progress_text(const GroupPlacement& placement) {
-  std::vector<std::string> parts;
-  if (!placement.former.empty()) parts.push_back("moving from " + ids_text(placement.former));
-  if (placement.split_from >= 0)
-    parts.push_back(fmt::format("splitting from Raft group {}", placement.split_from));
-  if (placement.leader < 0) parts.emplace_back("no leader");
-  for (const auto& [node, bytes] : placement.copies) {
-    parts.push_back(bytes < 0 ? fmt::format("node {} is unreachable", node)
-                              : fmt::format("node {} has {}", node, size_text(bytes)));
-  }
-  return parts.empty() ? "placed" : fmt::format("{}", fmt::join(parts, "; "));
-}
-
-Json placement_json(const GroupPlacement& placement) {
-  Json copies = Json::array();
-  for (const auto& [node, bytes] : placement.copies)
-    copies.push(Json::object().set("node", node).set("bytes", json_or_null(bytes)));
-  Json json = Json::object();
-  json.set("group", placement.group).set("nodes", json_numbers(placement.nodes));
-  json.set("on_all_nodes", placement.on_all_nodes).set("leader", json_or_null(placement.leader));
-  json.set("voters", json_numbers(placement.voters)).set("partitions", json_or_null(placement.partitions));
-  json.set("bytes", json_or_null(placement.bytes)).set("moving", !placement.former.empty());
-  json.set("splitting_from", json_or_null(placement.split_from));
-  return json.set("former_nodes", json_numbers(placement.former)).set("copies", std::move(copies));
-}
 
 Result<GroupPlacement> look_up_placement(const Options& options, std::int32_t group) {
   const auto report = report_cluster(options.addresses(), options.deadline());

@@ -48,6 +48,7 @@ void add_topic(CLI::App& root, const Options& options, Command& chosen);
 void add_group(CLI::App& root, const Options& options, Command& chosen);
 void add_cluster(CLI::App& root, const Options& options, Command& chosen);
 void add_node(CLI::App& root, const Options& options, Command& chosen);
+void add_balance(CLI::App& root, const Options& options, Command& chosen);
 void add_config(CLI::App& root, Options& options, Command& chosen);
 void add_context(CLI::App& root, const Options& options, Command& chosen);
 void add_debug(CLI::App& root, Options& options, Command& chosen);

@@ -63,6 +63,12 @@ struct SplitOptions {
   std::vector<std::string> topics;  // the topics to pass; empty selects half of each topic
   bool no_wait = false;
 };
+struct BalanceOptions {
+  std::int32_t replicas = 0;  // a new replication factor, or 0
+  bool confirmed = false;     // do not ask before reducing the number of replicas
+  bool waits = false;
+};
+
 struct TopicAlterOptions {
   std::string name;
   std::int32_t partitions = 0;       // the new partition count, or 0 to keep it
@@ -252,6 +258,8 @@ struct SlowHistoryOptions {
 // Moves a Raft group and waits until the move has ended. After Errc::timeout, the move continues.
 [[nodiscard]] Status cluster_move(const Options& options, const MoveOptions& move);
 [[nodiscard]] Status cluster_split(const Options& options, const SplitOptions& split);
+// Shows the automatic moves and splits. After Errc::timeout, they continue.
+[[nodiscard]] Status balance(const Options& options, const BalanceOptions& wanted);
 [[nodiscard]] Status cluster_upgrade(const Options& options, bool finalizes);
 [[nodiscard]] Status node_list(const Options& options);
 // Adds a node and waits until it is a voter in its Raft groups. After Errc::timeout, the cluster continues to
@@ -263,6 +271,8 @@ struct SlowHistoryOptions {
 // These commands manage dynamic settings.
 [[nodiscard]] Status config_show(const Options& options, const ConfigShowOptions& show);
 [[nodiscard]] Status config_set(const Options& options, const ConfigChangeOptions& wanted);
+// Works like config_set(), but prints nothing.
+[[nodiscard]] Status set_settings(const Options& options, const ConfigChangeOptions& wanted);
 [[nodiscard]] Status config_remove(const Options& options, const ConfigChangeOptions& wanted);
 // These commands manage users. They fail with Errc::not_found for an unknown user.
 [[nodiscard]] Status user_list(const Options& options);

@@ -165,7 +165,17 @@ void print_settings(const Options& options, bool all, const std::vector<ShownSet
   fmt::print("{}", table.text());
 }
 
-Status change(const Options& options, std::int32_t node, const std::vector<Change::Config>& configs) {
+// Requests use the released names, which nodes of every release accept.
+std::vector<Change::Config> settings_to_set(const ConfigChangeOptions& wanted) {
+  std::vector<Change::Config> configs;
+  for (const std::string_view text : wanted.settings) {
+    const auto equals = text.find('=');
+    configs.push_back({released_setting_name(text.substr(0, equals)), kSet, text.substr(equals + 1)});
+  }
+  return configs;
+}
+
+Status send_changes(const Options& options, std::int32_t node, const std::vector<Change::Config>& configs) {
   auto client = connect_as_administrator(options);
   if (!client) return std::unexpected(client.error());
   const std::string name = node < 0 ? "" : std::to_string(node);
@@ -179,6 +189,11 @@ Status change(const Options& options, std::int32_t node, const std::vector<Chang
   if (answer.error_code != wire::ErrorCode::none)
     return std::unexpected(
         server_error("cannot change the settings", answer.error_code, answer.error_message.value_or("")));
+  return {};
+}
+
+Status change(const Options& options, std::int32_t node, const std::vector<Change::Config>& configs) {
+  if (Status status = send_changes(options, node, configs); !status) return status;
   if (options.output == Output::json) {
     Json names = Json::array();
     for (const Change::Config& config : configs) names.push(std::string(config.name));
@@ -236,14 +251,12 @@ Status config_show(const Options& options, const ConfigShowOptions& show) {
   return status;
 }
 
-// Requests use the released names, which nodes of every release accept.
 Status config_set(const Options& options, const ConfigChangeOptions& wanted) {
-  std::vector<Change::Config> configs;
-  for (const std::string_view text : wanted.settings) {
-    const auto equals = text.find('=');
-    configs.push_back({released_setting_name(text.substr(0, equals)), kSet, text.substr(equals + 1)});
-  }
-  return change(options, wanted.node, configs);
+  return change(options, wanted.node, settings_to_set(wanted));
+}
+
+Status set_settings(const Options& options, const ConfigChangeOptions& wanted) {
+  return send_changes(options, wanted.node, settings_to_set(wanted));
 }
 
 Status config_remove(const Options& options, const ConfigChangeOptions& wanted) {

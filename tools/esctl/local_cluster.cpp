@@ -139,6 +139,7 @@ std::string LocalCluster::node_config(std::uint32_t node) const {
   if (settings_.profile == "latency") text.insert(text.size() - 1, "idle = \"adaptive\"\n");
   text += fmt::format("[admin]\nlisten = \"127.0.0.1:{}\"\n\n", admin_port(node));
   if (nodes() == 1) return text + fmt::format("[kafka]\nlisten = \"{}\"\n", kafka_address(1));
+  if (scales_out()) text += "[topics]\ndefault_replication_factor = 3\n\n";
   text += fmt::format("[cluster]\nid = \"dev\"\nsecret_file = {}\nnodes = [\n",
                       toml_quoted(directory_ + "/secret"));
   for (std::uint32_t other = 1; other <= nodes(); ++other) {

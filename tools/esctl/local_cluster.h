@@ -40,7 +40,9 @@ class LocalCluster {
   [[nodiscard]] const LocalClusterSettings& settings() const { return settings_; }
   [[nodiscard]] std::uint32_t nodes() const { return settings_.nodes; }  // numbered from 1
   // Returns the number of Raft groups in the configuration files. The running cluster may have another.
-  [[nodiscard]] std::uint32_t default_raft_groups() const { return settings_.nodes; }
+  [[nodiscard]] std::uint32_t default_raft_groups() const { return scales_out() ? 3 : settings_.nodes; }
+  // Returns true if the cluster has a replication factor. Otherwise every node has every partition.
+  [[nodiscard]] bool scales_out() const { return settings_.nodes > 5; }
   [[nodiscard]] std::uint16_t kafka_port(std::uint32_t node) const;
   [[nodiscard]] std::uint16_t peer_port(std::uint32_t node) const;
   // Returns the HTTP port. With the default Kafka port 9092, node 1 uses 9644.

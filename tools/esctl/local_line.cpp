@@ -39,8 +39,9 @@ void add_dev(CLI::App& root, const Options& options, Command& chosen) {
   };
   auto* up = app->add_subcommand("up", "Start the nodes and wait until all Raft groups accept writes.");
   common(up);
-  up->add_option("-n,--nodes", dev->nodes, "Number of nodes of a new cluster: 1, 3 (default) or 5")
-      ->check(CLI::IsMember({1U, 3U, 5U}));
+  up->add_option("-n,--nodes", dev->nodes,
+                 "Number of nodes of a new cluster (default 3); more than 5 get the replication factor 3")
+      ->check(CLI::Range(1U, 9U));
   up->add_option("--kafka-port", dev->kafka_port,
                  "Kafka port of node 1 (default 9092); the other nodes use the next ports, and peer ports "
                  "are offset by 10000")

@@ -156,6 +156,7 @@ int run(int argc, char** argv) {
   add_transaction(app, options, chosen);
   add_cluster(app, options, chosen);
   add_node(app, options, chosen);
+  add_balance(app, options, chosen);
   add_config(app, options, chosen);
   add_user(app, options, chosen);
   add_acl(app, options, chosen);

@@ -11,6 +11,7 @@
 #include "esc/client/remedy.h"
 #include "esc/wire/api/alter_nodes.h"
 #include "esc/wire/api/describe_nodes.h"
+#include "group_placement.h"
 #include "json.h"
 #include "node_status.h"
 #include "outcome.h"
@@ -112,6 +113,8 @@ struct Listing {
   Reply<wire::DescribeNodesResponse> reply;  // the texts are in it
   std::vector<Listed> nodes;
   std::size_t groups = 0;
+  bool balances = false;  // the cluster has more nodes than its replication factor
+  std::string digest{};   // see placement_digest()
 };
 
 Result<Listing> list_nodes(const Options& options) {
@@ -123,6 +126,10 @@ Result<Listing> list_nodes(const Options& options) {
   auto reply = client->call<wire::DescribeNodesResponse>(wire::DescribeNodesRequest{});
   if (!reply) return std::unexpected(reply.error());
   Listing listing{.reply = std::move(*reply), .nodes = {}, .groups = report->groups()};
+  if (const wire::NodeStatusResponse* const status = report->controller_status())
+    listing.balances =
+        status->replication_factor > 0 && std::cmp_greater(report->nodes.size(), status->replication_factor);
+  if (listing.balances) listing.digest = placement_digest(*report);
   for (const auto& node : listing.reply.message.nodes) {
     Listed& listed = listing.nodes.emplace_back(Listed{.node = node, .state = {}});
     count_groups(*report, listed);
@@ -213,6 +220,10 @@ Status node_add(const Options& options, const NodeAddOptions& node) {
     const Listed* listed = listing ? find(*listing, node.id) : nullptr;
     progress.say(fmt::format("Node {} is joining: voter in {} of {} Raft groups", node.id,
                              listed == nullptr ? 0 : listed->votes, listed == nullptr ? 0 : listed->placed));
+    if (listed != nullptr && listed->has_catalog && listing->balances) {
+      role = "To follow the replicas that move to it, run esctl balance.";
+      break;
+    }
     if (listed != nullptr && listing->groups > 0 && listed->has_joined()) {
       if (listed->placed == 0)
         role = "It has no replica yet. To give it one, run esctl cluster move.";
@@ -254,10 +265,14 @@ Status node_remove(const Options& given, std::int32_t id, bool no_wait) {
   const Request request{.action = Request::kRemove, .node_id = id};
   if (Status status = alter(options, fmt::format("cannot remove node {}", id), request); !status)
     return status;
-  const Deadline deadline = options.deadline();
+  Deadline deadline = options.deadline();
+  std::string digest;
   Progress progress;
   while (!no_wait) {
     const auto listing = list_nodes(options);
+    // Copying the node's replicas may take hours.
+    if (listing && listing->balances && std::exchange(digest, listing->digest) != listing->digest)
+      deadline = options.deadline();
     if (const Listed* listed = listing ? find(*listing, id) : nullptr; listed != nullptr)
       progress.say(
           fmt::format("Node {} is being removed: still a voter in {} Raft groups", id, listed->votes));
@@ -266,8 +281,8 @@ Status node_remove(const Options& given, std::int32_t id, bool no_wait) {
       return fail(
           Errc::timeout,
           fmt::format(
-              "node {} is still being removed in the background. To follow the progress, run esctl node list",
-              id));
+              "node {} is still being removed in the background. To follow the progress, run esctl {}", id,
+              digest.empty() ? "node list" : "balance"));
     }
     std::this_thread::sleep_for(kLookEvery);
   }

@@ -1,4 +1,4 @@
-// The command line of `esctl node`.
+// The command line of `esctl node` and `esctl balance`.
 #include <CLI/CLI.hpp>
 #include <memory>
 
@@ -9,7 +9,7 @@ namespace esc::esctl {
 namespace {
 
 void add_node_add(CLI::App& parent, const Options& options, Command& chosen) {
-  auto* app = parent.add_subcommand("add", "Add a node and wait until it is a voter in all Raft groups.");
+  auto* app = parent.add_subcommand("add", "Add a node and wait until it has joined the cluster.");
   auto node = std::make_shared<NodeAddOptions>();
   app->add_option("--id", node->id, "node.id of the new node, from 1: the Raft log uses 0 for no node")
       ->required()
@@ -53,6 +53,8 @@ void add_node(CLI::App& root, const Options& options, Command& chosen) {
   remove->add_flag("--no-wait", *no_wait, "Return as soon as the removal has started");
   remove->footer(
       "\n"
+      "With a replication factor, the node's replicas first move to other nodes, and the timeout starts\n"
+      "again whenever a copy advances. To cancel the removal, run esctl node add.\n"
       "The node may be up or down. If any Raft group is on all nodes, a majority of the remaining nodes "
       "must\n"
       "be up. A leader transfers its leadership first. Stop the node's process afterward. The exit code is "
@@ -63,6 +65,27 @@ void add_node(CLI::App& root, const Options& options, Command& chosen) {
       "  esctl node remove --id 3");
   remove->callback([&options, &chosen, id, no_wait] {
     chosen = [&options, id, no_wait] { return plain(node_remove(options, *id, *no_wait)); };
+  });
+}
+
+void add_balance(CLI::App& root, const Options& options, Command& chosen) {
+  auto* app = root.add_subcommand("balance", "Show automatic replica moves, or set the replication factor.");
+  auto wanted = std::make_shared<BalanceOptions>();
+  auto* replicas = app->add_option("--replicas", wanted->replicas, "Set the replication factor of all topics")
+                       ->check(CLI::IsMember({3, 5}));
+  app->add_flag("--yes", wanted->confirmed, "Do not ask before reducing the number of replicas")
+      ->needs(replicas);
+  app->add_flag("--wait", wanted->waits, "Wait until the cluster has nothing left to move or split");
+  app->footer(
+      "\n"
+      "With a replication factor, the cluster spreads the replicas over its nodes and racks, and rebuilds\n"
+      "those of a failed node. To pause all but repairs and removals, run esctl config set balance=off.\n"
+      "With --wait, the exit code is 5 if nothing advances within --timeout, and 1 after an obstacle.\n\n"
+      "EXAMPLES\n"
+      "  esctl balance\n"
+      "  esctl balance --replicas 3 --wait");
+  app->callback([&options, &chosen, wanted] {
+    chosen = [&options, wanted] { return plain(balance(options, *wanted)); };
   });
 }
 

@@ -47,7 +47,9 @@ GroupReport group_report(const wire::NodeStatusResponse::Group& group) {
                      .former_nodes = {group.former_nodes.begin(), group.former_nodes.end()},
                      .stored_bytes = group.stored_bytes,
                      .topic_partitions = group.topic_partitions,
-                     .split_from = group.split_from};
+                     .split_from = group.split_from,
+                     .move_reason = std::string(group.move_reason),
+                     .move_ms = group.move_ms};
   for (const auto& peer : group.peers)
     report.peers.push_back({peer.node_id, peer.state, peer.match_index, peer.last_contact_ms, peer.behind_ms,
                             peer.position_known()});

@@ -47,6 +47,8 @@ struct GroupReport {
   std::int64_t stored_bytes = -1;
   std::int32_t topic_partitions = -1;
   std::int32_t split_from = -1;  // the parent during a split
+  std::string move_reason;
+  std::int64_t move_ms = -1;
 
   [[nodiscard]] bool is_placed_on(std::int32_t node) const {
     return placed_nodes.empty() || std::ranges::count(placed_nodes, node) > 0;
@@ -92,6 +94,11 @@ struct ClusterReport {
   // Returns the instructions for activating the remaining Raft groups, or an empty string if all are active.
   [[nodiscard]] std::string groups_to_do() const;
   [[nodiscard]] std::int64_t groups_led(std::int32_t node) const;
+  // Returns the controller's response, or null if there is no controller.
+  [[nodiscard]] const wire::NodeStatusResponse* controller_status() const {
+    const NodeReport* const leader = leader_of(0);
+    return leader == nullptr ? nullptr : &leader->told->message;
+  }
   // Returns the leader in the highest known term, or null if there is none.
   [[nodiscard]] const NodeReport* leader_of(std::size_t group) const;
   // Returns the node with the longest Raft log, or null if no node has entries.

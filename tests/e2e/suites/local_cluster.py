@@ -81,6 +81,16 @@ def dev_up_and_down_may_be_repeated(context):
     dev.dev("status", wanted=NOT_FOUND)
 
 
+@test(timeout=300)
+def nine_nodes_bootstrap_and_spread_their_replicas(context):
+    dev = Dev(context, 9)
+    bootstrap = dev.dev("up", "--kafka-port", dev.port, "--timeout", "120", "--nodes", "9", "--set", "tuning.wal.segment_bytes=4MiB")["bootstrap"]
+    check_equal(dev.run("-b", bootstrap, "-t", "60", "topic", "create", "orders", "--partitions", "9")[0], OK, "topic create")
+    code, out, errors = dev.run("-b", bootstrap, "-t", "60", "-o", "json", "balance", "--wait", timeout=240)
+    check_equal(code, OK, errors)
+    check(all(node["replicas"] >= 2 for node in json.loads(out)["nodes"]), out)
+
+
 @test()
 def one_node_is_a_cluster_too(context):
     dev = Dev(context, 1)

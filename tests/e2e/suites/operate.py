@@ -54,7 +54,7 @@ class Operator:
                 log = server.machine.shell("journalctl --no-pager --unit=escd --lines=20 || true")
                 raise AssertionError(f"{block.place} on events-{number}: {error}\n{log}") from None
 
-    def follow(self, section: str, steps: int | None = None, unknown: str = "nothing", pages: tuple[str, ...] = PAGES) -> None:
+    def follow(self, section: str, steps: int | None = None, unknown: str | tuple[str, ...] = "nothing", pages: tuple[str, ...] = PAGES) -> None:
         """Runs the commands of a section, except the lines that begin with `unknown`."""
         blocks = [block for page in pages for block in commands(page) if block.section == section]
         check(len({block.page for block in blocks}) == 1, f"exactly one of {pages} must have commands under {section!r}")
@@ -88,7 +88,7 @@ class Operator:
 
     def has_the_last_release(self) -> None:
         self.start_fresh((1, 2, 3), self.old_package)
-        self.follow(CLUSTER, unknown="sudo escd doctor")
+        self.follow(CLUSTER, unknown=("sudo escd doctor", "default_replication_factor"))
         self.write()
         for server in self.servers.up.values():
             server.put(self.old_package, "old")
@@ -192,6 +192,7 @@ RESULTS: dict[str, tuple[Callable[[Operator], object], object]] = {
     "Roll back": (Operator.releases, {"0.1.0"}),
     "Finalize the upgrade": (Operator.level, LEVEL),
     "Replace a node": (Operator.voters, [1, 2, 4]),
+    "Add nodes": (lambda operator: json.loads(operator.ask("balance"))["state"], "balanced"),
     "Add Raft groups": (Operator.groups_that_serve, 5),
     "Move a Raft group": (Operator.voters, [1, 2, 4]),
     "Split a Raft group": (Operator.groups_that_serve, 6),
