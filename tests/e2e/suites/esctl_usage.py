@@ -142,7 +142,7 @@ def a_suggestion_never_turns_a_read_into_a_change(context: Context) -> None:
 
     def visit(*path: str) -> None:
         commands = dict(re.findall(r"^  (\S+) +(.*)", re.split("(?i)subcommands:\n", esctl("help", *path))[1].split("\n\n")[0], re.MULTILINE))
-        # The descriptions are independent of the table that esctl uses. `secure` is the only change at the top level.
+        # The descriptions are independent of the table that esctl uses. Only `secure` changes something without further words.
         reading = {name for name, text in commands.items() if re.match("List|Show (?!or)|Print|Find", text) or not (path or name == "secure")}
         # Each changing command is also tried with another first letter, as with get and set. The unknown option keeps an alias from running.
         for word in READING_WORDS + ["g" + name[1:] for name in commands.keys() - reading]:
@@ -150,7 +150,7 @@ def a_suggestion_never_turns_a_read_into_a_change(context: Context) -> None:
             for suggested in re.findall(r"did you mean (.*)\?", errors):
                 check(not set(suggested.split(" or ")) & (commands.keys() - reading), errors)
         if not path:
-            for name in commands.keys() - {"help", "version", "completion"}:
+            for name in commands.keys() - {"help", "version", "completion", "balance"}:   # these have no subcommands
                 visit(name)
 
     visit()
