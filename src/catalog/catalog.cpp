@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "esc/base/fields.h"
+#include "esc/catalog/replication_factor.h"
+#include "esc/wire/api/node_status.h"
 
 namespace esc::catalog {
 namespace {
@@ -40,6 +42,7 @@ CatalogChange Catalog::apply_change(command::CreateTopic command) {
 CatalogChange Catalog::apply_change(const command::DeleteTopic& command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
+  count(*topic, -1);
   partition_count_ -= topic->partitions.size();
   CatalogChange change{
       .topic = topic->name, .removed = true, .removed_partitions = std::move(topic->partitions)};
@@ -51,10 +54,12 @@ CatalogChange Catalog::apply_change(const command::DeleteTopic& command) {
 CatalogChange Catalog::apply_change(const command::AddPartitions& command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
+  count(*topic, -1);
   for (const PartitionAssignment& assignment : command.added) {
     note(assignment);
     topic->partitions.push_back(assignment);
   }
+  count(*topic, 1);
   partition_count_ += command.added.size();
   return {.topic = topic->name};
 }
@@ -62,7 +67,9 @@ CatalogChange Catalog::apply_change(const command::AddPartitions& command) {
 CatalogChange Catalog::apply_change(command::SetOverrides command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
+  count(*topic, -1);
   topic->overrides = std::move(command.overrides);
+  count(*topic, 1);
   return {.topic = topic->name};
 }
 
@@ -179,8 +186,10 @@ CatalogChange Catalog::apply_change(command::BeginSplit command) {
 
 CatalogChange Catalog::apply_change(const command::FinishSplit& command) {
   if (!split_ || split_->child != command.child) return {};
+  contents_.clear();
   for (auto& [name, topic] : topics_) {
     if (split_->reassign(topic)) groups_used_ = std::max(groups_used_, command.child.next());
+    count(topic, 1);
   }
   split_.reset();
   return {.reassigned = true};
@@ -193,6 +202,7 @@ CatalogChange Catalog::apply_change(command::SetDraining command) {
 
 void Catalog::add(Topic topic) {
   for (const PartitionAssignment& assignment : topic.partitions) note(assignment);
+  count(topic, 1);
   partition_count_ += topic.partitions.size();
   names_.emplace(topic.id, topic.name);
   std::string name = topic.name;
@@ -202,6 +212,23 @@ void Catalog::add(Topic topic) {
 void Catalog::note(const PartitionAssignment& assignment) {
   next_partition_id_ = std::max(next_partition_id_, assignment.id.next());
   groups_used_ = std::max(groups_used_, assignment.group.next());
+}
+
+void Catalog::count(const Topic& topic, int step) {
+  if (topic.name == wire::kCanaryTopic) return;
+  const std::size_t factor = own_factor(topic.overrides);
+  for (const PartitionAssignment& assignment : topic.partitions) {
+    GroupContents& contents = contents_[assignment.group];
+    if (!is_internal_topic(topic.name)) contents.partitions += static_cast<std::uint32_t>(step);
+    if ((contents.by_factor[factor] += static_cast<std::uint32_t>(step)) == 0)
+      contents.by_factor.erase(factor);
+  }
+}
+
+const GroupContents& Catalog::contents(RaftGroupId group) const {
+  static const GroupContents none;
+  const auto found = contents_.find(group);
+  return found == contents_.end() ? none : found->second;
 }
 
 void Catalog::save(std::vector<std::byte>& out) const {
@@ -256,6 +283,7 @@ Status Catalog::load(ByteView state) {
   }
   topics_.clear();
   names_.clear();
+  contents_.clear();
   partition_count_ = 0;
   groups_used_ = RaftGroupId(0);
   applied_ = read_fields<Index>(reader);

@@ -4,6 +4,7 @@
 
 #include "esc/catalog/placement.h"
 #include "esc/catalog/replication_factor.h"
+#include "esc/catalog/splits.h"
 
 namespace esc::catalog {
 
@@ -26,10 +27,10 @@ NodeLoad* GroupLoad::receiver() const {
 
 // A small Raft group may use a disk that is nearly full of other files.
 bool GroupLoad::fits_on(const NodeLoad& node) const {
-  constexpr std::int64_t kReserveMin = 512 * kMiB;
   const auto total = static_cast<std::int64_t>(node.report->data_disk.total_bytes);
   return total == 0 || has_voter(node) ||
-         node.free_bytes >= bytes + std::min(total / 10, kReserveMin + bytes);
+         node.free_bytes >=
+             bytes + std::min(total / 10, static_cast<std::int64_t>(kSplitFreeBytesMin) + bytes);
 }
 
 std::ptrdiff_t GroupLoad::in_rack_of(const NodeLoad& node, const NodeLoad* ignored) const {
@@ -37,11 +38,10 @@ std::ptrdiff_t GroupLoad::in_rack_of(const NodeLoad& node, const NodeLoad* ignor
       nodes, [&](const NodeLoad* each) { return each != ignored && each->rack == node.rack; });
 }
 
-ClusterLoad::ClusterLoad(const Catalog& catalog, const NodeOptions& options, const ClusterReports& reports,
-                         std::span<const std::uint32_t> partitions) {
+ClusterLoad::ClusterLoad(const Catalog& catalog, const NodeOptions& options, const ClusterReports& reports) {
   add_nodes(catalog, options, reports);
-  for (RaftGroupId id(0); id.value() < partitions.size(); ++id)
-    add_group(catalog, options, id, partitions[id.value()]);
+  const RaftGroupId end = std::max(RaftGroupId(group_count(catalog, options).groups), catalog.groups_used());
+  for (RaftGroupId id(0); id < end; ++id) add_group(catalog, options, id);
   add_reports();
   add_loads();
 }
@@ -69,14 +69,12 @@ void ClusterLoad::add_nodes(const Catalog& catalog, const NodeOptions& options,
   }
 }
 
-void ClusterLoad::add_group(const Catalog& catalog, const NodeOptions& options, RaftGroupId id,
-                            std::uint32_t partitions) {
-  GroupLoad& group =
-      groups_.emplace_back(GroupLoad{.id = id,
-                                     .placement = catalog.placement(id),
-                                     .partitions = partitions,
-                                     .wanted = wanted_replicas(catalog, options, id, partitions),
-                                     .reserved = is_reserved(catalog, options, id)});
+void ClusterLoad::add_group(const Catalog& catalog, const NodeOptions& options, RaftGroupId id) {
+  GroupLoad& group = groups_.emplace_back(GroupLoad{.id = id,
+                                                    .placement = catalog.placement(id),
+                                                    .partitions = catalog.contents(id).partitions,
+                                                    .wanted = wanted_replicas(catalog, options, id),
+                                                    .reserved = is_reserved(catalog, options, id)});
   for (const NodeId node : replicas_of(catalog, listed_nodes(catalog, options), id)) {
     // A placement that names a leaving or unlisted node needs a replacement for it.
     if (is_on_all_nodes(catalog, id) ? catalog.nodes().stays(node) : group.placement->includes(node))

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <map>
-#include <span>
 #include <vector>
 
 #include "esc/catalog/moves.h"
@@ -64,9 +63,8 @@ struct GroupLoad {
 
 class ClusterLoad {
  public:
-  // `partitions` comes from count_partitions(). The arguments must outlive the object.
-  ClusterLoad(const Catalog& catalog, const NodeOptions& options, const ClusterReports& reports,
-              std::span<const std::uint32_t> partitions);
+  // The arguments must outlive the object.
+  ClusterLoad(const Catalog& catalog, const NodeOptions& options, const ClusterReports& reports);
   ClusterLoad(const ClusterLoad&) = delete;
   ClusterLoad& operator=(const ClusterLoad&) = delete;
 
@@ -80,8 +78,7 @@ class ClusterLoad {
 
  private:
   void add_nodes(const Catalog& catalog, const NodeOptions& options, const ClusterReports& reports);
-  void add_group(const Catalog& catalog, const NodeOptions& options, RaftGroupId id,
-                 std::uint32_t partitions);
+  void add_group(const Catalog& catalog, const NodeOptions& options, RaftGroupId id);
   void add_reports();
   void add_loads();
 

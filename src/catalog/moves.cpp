@@ -29,9 +29,7 @@ std::string min_insync_problem(const Catalog& catalog, const NodeOptions& option
 
 // The planner would undo any other number of replicas.
 std::string count_problem(const Catalog& catalog, const NodeOptions& options, const MoveReplicas& move) {
-  const std::vector<std::uint32_t> partitions = count_partitions(catalog, options);
-  if (move.group.value() >= partitions.size()) return {};  // a forced reconfiguration has lost its split
-  const std::size_t wanted = wanted_replicas(catalog, options, move.group, partitions[move.group.value()]);
+  const std::size_t wanted = wanted_replicas(catalog, options, move.group);
   if (wanted == 0 || wanted == (move.nodes.empty() ? staying_count(catalog, options) : move.nodes.size()))
     return {};
   return "the replication factor gives this Raft group " + std::to_string(wanted) +

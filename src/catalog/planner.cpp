@@ -20,6 +20,8 @@ constexpr std::uint64_t kGroupsPerDiskMin = 8;
 // A manual move stays, and a stalled node is avoided, for this many times NodeOptions::balance_delay.
 constexpr std::int64_t kRestDelays = 6;
 constexpr Nanos kSizesSettle = 2 * kSecond;
+// A healthy copy shows no progress until the leader has reconnected and the target has sent its next report.
+constexpr Nanos kStallMin = 3 * kSecond;
 
 std::string named(const NodeLoad& node) {
   return "node " + std::to_string(node.id.value());
@@ -69,6 +71,7 @@ class Planner::Pass {
 
  private:
   bool improve() {
+    if (split_by_factor()) return true;
     if (!input_.options.balances) return adjust_counts();
     return split_for_nodes() || adjust_counts() || spread_over_racks() || even_out() || split_overloaded();
   }
@@ -99,11 +102,11 @@ class Planner::Pass {
   }
 
   // Returns true if every pass has seen the condition for long enough.
-  bool has_lasted(Condition condition, std::uint64_t instance) {
+  bool has_lasted(Condition condition, std::uint64_t instance, Nanos at_least = 0) {
     const auto known = planner_.since_.find({condition, instance});
     const Nanos since = seen_[{condition, instance}] =
         known == planner_.since_.end() ? input_.now : known->second;
-    return input_.now - since >= input_.options.balance_delay;
+    return input_.now - since >= std::max(input_.options.balance_delay, at_least);
   }
 
   [[nodiscard]] bool rests(const GroupLoad& group) const {
@@ -161,11 +164,8 @@ class Planner::Pass {
   }
 
   void load_cluster() {
-    if (planner_.partitions_.empty() || catalog_.split() != nullptr) planner_.split_seen_at_ = input_.now;
-    if (planner_.partitions_.empty() || planner_.counted_at_ != catalog_.applied())
-      planner_.partitions_ = count_partitions(catalog_, input_.options);
-    planner_.counted_at_ = catalog_.applied();
-    cluster_.emplace(catalog_, input_.options, input_.reports, planner_.partitions_);
+    if (!planner_.split_seen_at_ || catalog_.split() != nullptr) planner_.split_seen_at_ = input_.now;
+    cluster_.emplace(catalog_, input_.options, input_.reports);
     for (auto& [id, node] : cluster_->nodes()) {
       if (factor_ != 0 && node.stays && node.report == nullptr &&
           has_lasted(Condition::node_down, id.value()))
@@ -185,7 +185,7 @@ class Planner::Pass {
     for (const GroupLoad& group : groups()) {
       if (group.receiver() != nullptr) progress += group.placement->since.value() + copied(group);
     }
-    if (progress != 0 && has_lasted(Condition::copies_stalled, progress)) {
+    if (progress != 0 && has_lasted(Condition::copies_stalled, progress, kStallMin)) {
       for (const GroupLoad& group : groups()) {
         if (const NodeLoad* const node = group.receiver()) planner_.stalled_at_[node->id] = input_.now;
       }
@@ -320,7 +320,7 @@ class Planner::Pass {
     return must_wait;
   }
 
-  // --- rules that balance=off disables, except for the addition of missing replicas ---
+  // --- rules that balance=off disables, except for those that add missing replicas ---
 
   bool split(const GroupLoad& group, std::string_view why, SplitRaftGroup request = {}) {
     if (group.moving()) return false;
@@ -329,8 +329,8 @@ class Planner::Pass {
              kReplicasPerCoreMax * std::max<std::size_t>(node->report->load_percent.size(), 1);
     };
     if (const auto full = std::ranges::find_if(group.nodes, is_full); full != group.nodes.end()) {
-      blocked_split_ = named(group) + " cannot be split, because " + named(**full) +
-                       " has 16 replicas per data core; add nodes";
+      blocked_split_ = named(group) + " cannot be split, because " + named(**full) + " has " +
+                       std::to_string(kReplicasPerCoreMax) + " replicas per data core; add nodes";
       return false;
     }
     request.parent = group.id;
@@ -344,6 +344,30 @@ class Planner::Pass {
     return false;
   }
 
+  // Returns the topics with a partition in the Raft group that can leave it and that `selects` accepts.
+  std::vector<std::string> topics_in(const GroupLoad& group, const auto& selects) const {
+    std::vector<std::string> topics;
+    for (const auto& [name, topic] : catalog_.topics()) {
+      if (!is_internal_topic(name) && selects(topic) &&
+          std::ranges::count(topic.partitions, group.id, &PartitionAssignment::group) > 0)
+        topics.push_back(name);
+    }
+    return topics;
+  }
+
+  // If the split is impossible, the whole Raft group gets the higher replication factor.
+  bool split_by_factor() {
+    if (staying_count(catalog_, input_.options) <= kFactorMin) return false;
+    const auto differs = [this](const Topic& topic) {
+      return topic_factor(catalog_, topic.overrides) != factor_;
+    };
+    return std::ranges::any_of(groups(), [&](const GroupLoad& group) {
+      return factors_in(catalog_, input_.options, group.id).size() > 1 &&
+             split(group, "its topics have different replication factors",
+                   {.topics = topics_in(group, differs)});
+    });
+  }
+
   [[nodiscard]] bool has_spare_nodes() const { return factor_ != 0 && cluster_->usable().size() > factor_; }
 
   // Splits come before moves, so that only the parts that must move are copied.
@@ -351,12 +375,7 @@ class Planner::Pass {
     if (!has_spare_nodes()) return false;
     for (const GroupLoad& group : groups()) {
       if (!group.reserved || group.partitions == 0) continue;
-      std::vector<std::string> topics;
-      for (const auto& [name, topic] : catalog_.topics()) {
-        if (!is_internal_topic(name) &&
-            std::ranges::count(topic.partitions, group.id, &PartitionAssignment::group) > 0)
-          topics.push_back(name);
-      }
+      std::vector<std::string> topics = topics_in(group, [](const Topic&) { return true; });
       if (split(group, "it is reserved for coordinators", {.topics = std::move(topics)})) return true;
     }
     if (std::cmp_greater_equal(std::ranges::count_if(groups(), &GroupLoad::has_weight),
@@ -380,14 +399,15 @@ class Planner::Pass {
   // Small sizes have little influence on the weights.
   bool sizes_are_outdated() {
     const auto is_large = [](const GroupLoad& group) { return std::cmp_greater(group.bytes, kGiB / 16); };
-    return input_.now - planner_.split_seen_at_ < kSizesSettle && std::ranges::any_of(groups(), is_large) &&
-           wait_for("the nodes are measuring their Raft groups");
+    return input_.now - planner_.split_seen_at_.value_or(0) < kSizesSettle &&
+           std::ranges::any_of(groups(), is_large) && wait_for("the nodes are measuring their Raft groups");
   }
 
   bool adjust_counts() {
     for (GroupLoad& group : groups()) {
       if (group.nodes.size() == group.wanted || group.moving()) continue;
-      if (!input_.options.balances && group.nodes.size() >= std::min(group.wanted, factor_)) continue;
+      const std::size_t promised = *factors_in(catalog_, input_.options, group.id).rbegin();
+      if (!input_.options.balances && group.nodes.size() >= std::min(group.wanted, promised)) continue;
       if (sizes_are_outdated()) return true;
       GroupLoad changed = group;
       drop_surplus(changed);
@@ -505,7 +525,13 @@ std::string drain_problem(const Catalog& catalog, const NodeOptions& options, co
     return "the replication factor is " + std::to_string(factor) +
            ", so the cluster needs that many nodes; first add one";
   }
-  ClusterLoad cluster(catalog, options, reports, count_partitions(catalog, options));
+  ClusterLoad cluster(catalog, options, reports);
+  for (const GroupLoad& group : cluster.groups()) {
+    if (const std::size_t own = *factors_in(catalog, options, group.id).rbegin(); staying <= own) {
+      return "a topic has the replication factor " + std::to_string(own) +
+             ", so the cluster needs that many nodes; first add one, or run esctl topic alter --replicas";
+    }
+  }
   NodeLoad& drained = cluster.nodes().at(node);
   drained.stays = false;
   for (GroupLoad& group : cluster.groups()) {

@@ -15,25 +15,55 @@ namespace {
 // All clients depend on the coordinators, so these tolerate two failures.
 constexpr std::size_t kReservedReplicas = 5;
 
+std::size_t factor_at(const Settings& settings, std::string_view key) {
+  const std::string* const value = find_setting(settings, key);
+  return value == nullptr ? 0 : static_cast<std::size_t>(parse_integer(*value).value_or(0));
+}
+
+std::size_t most_placed(const Catalog& catalog, std::size_t nodes, const Topic& topic) {
+  std::size_t most = 0;
+  for (const PartitionAssignment& partition : topic.partitions)
+    most = std::max(most, placed_count(catalog, nodes, partition.group));
+  return most;
+}
+
+// The message names no topic, because all who may describe the cluster can see it.
+std::string min_insync_above(std::size_t factor, const NodeOptions& options,
+                             const TopicOverrides& overrides) {
+  const auto needed = resolve(options.topic_defaults, overrides).min_insync_replicas;
+  if (std::cmp_less_equal(needed, factor)) return {};
+  return "a topic has min.insync.replicas = " + std::to_string(needed) + ", which is more than " +
+         std::to_string(factor) + " replicas; first lower that setting";
+}
+
 }  // namespace
 
 std::size_t replication_factor(const Settings& of_all_nodes) {
-  const std::string* const value = find_setting(of_all_nodes, kReplicationFactorKey);
-  return value == nullptr ? 0 : static_cast<std::size_t>(parse_integer(*value).value_or(0));
+  return factor_at(of_all_nodes, kReplicationFactorKey);
 }
 
 std::size_t replication_factor(const Catalog& catalog) {
   return replication_factor(catalog.settings_of(settings_of_all_nodes()));
 }
 
-std::vector<std::uint32_t> count_partitions(const Catalog& catalog, const NodeOptions& options) {
-  std::vector<std::uint32_t> counts(
-      std::max(group_count(catalog, options).groups, catalog.groups_used().value()));
-  for (const auto& [name, topic] : catalog.topics()) {
-    if (is_internal_topic(name)) continue;
-    for (const PartitionAssignment& partition : topic.partitions) ++counts[partition.group.value()];
-  }
-  return counts;
+std::size_t own_factor(const TopicOverrides& overrides) {
+  return factor_at(overrides, kTopicFactorKey);
+}
+
+std::size_t topic_factor(const Catalog& catalog, const TopicOverrides& overrides) {
+  const std::size_t of_cluster = replication_factor(catalog);
+  const std::size_t own = own_factor(overrides);
+  return of_cluster == 0 || own == 0 ? of_cluster : own;
+}
+
+// The initial Raft groups also store the coordinators.
+std::set<std::size_t> factors_in(const Catalog& catalog, const NodeOptions& options, RaftGroupId group) {
+  const std::size_t of_cluster = replication_factor(catalog);
+  std::set<std::size_t> factors;
+  for (const auto& [own, partitions] : catalog.contents(group).by_factor)
+    factors.insert(of_cluster == 0 || own == 0 ? of_cluster : own);
+  if (factors.empty() || group.value() < options.first_groups()) factors.insert(of_cluster);
+  return factors;
 }
 
 std::size_t staying_count(const Catalog& catalog, const NodeOptions& options) {
@@ -46,10 +76,10 @@ bool is_reserved(const Catalog& catalog, const NodeOptions& options, RaftGroupId
          staying_count(catalog, options) >= kReservedReplicas;
 }
 
-std::size_t wanted_replicas(const Catalog& catalog, const NodeOptions& options, RaftGroupId group,
-                            std::uint32_t partitions) {
-  if (partitions == 0 && is_reserved(catalog, options, group)) return kReservedReplicas;
-  return std::min(replication_factor(catalog), staying_count(catalog, options));
+std::size_t wanted_replicas(const Catalog& catalog, const NodeOptions& options, RaftGroupId group) {
+  if (catalog.contents(group).partitions == 0 && is_reserved(catalog, options, group))
+    return kReservedReplicas;
+  return std::min(*factors_in(catalog, options, group).rbegin(), staying_count(catalog, options));
 }
 
 std::string factor_problem(const Catalog& catalog, const NodeOptions& options, std::size_t factor,
@@ -58,19 +88,39 @@ std::string factor_problem(const Catalog& catalog, const NodeOptions& options, s
   std::size_t most = 0;
   for (const auto& [name, topic] : catalog.topics()) {
     if (name == wire::kCanaryTopic) continue;
-    const auto needed = resolve(options.topic_defaults, topic.overrides).min_insync_replicas;
-    // The message names no topic, because all who may describe the cluster can see it.
-    if (std::cmp_greater(needed, factor)) {
-      return "a topic has min.insync.replicas = " + std::to_string(needed) + ", which is more than " +
-             std::to_string(factor) + " replicas; first lower that setting";
-    }
-    for (const PartitionAssignment& partition : topic.partitions)
-      most = std::max(most, placed_count(catalog, nodes, partition.group));
+    const std::size_t own = own_factor(topic.overrides);
+    if (own != 0 && replication_factor(catalog) != 0) continue;
+    if (std::string problem = min_insync_above(own == 0 ? factor : own, options, topic.overrides);
+        !problem.empty())
+      return problem;
+    most = std::max(most, most_placed(catalog, nodes, topic));
   }
   if (most <= factor || may_reduce) return {};
   return "a replication factor of " + std::to_string(factor) +
          " would delete replicas of partitions that have " + std::to_string(most) +
          "; to confirm, run esctl balance --replicas " + std::to_string(factor);
+}
+
+std::string topic_factor_problem(const Catalog& catalog, const NodeOptions& options, const Topic& topic,
+                                 const TopicOverrides& after) {
+  if (own_factor(after) == own_factor(topic.overrides)) return {};
+  if (replication_factor(catalog) == 0) {
+    return own_factor(after) == 0
+               ? ""
+               : "the cluster has no replication factor; first run esctl balance --replicas 3";
+  }
+  if (is_internal_topic(topic.name))
+    return "a topic whose name begins with __ cannot have its own replication factor";
+  if (staying_count(catalog, options) < own_factor(after))
+    return "the cluster has fewer than " + std::to_string(own_factor(after)) + " nodes; first add nodes";
+  return min_insync_above(topic_factor(catalog, after), options, after);
+}
+
+bool reduces_replicas(const Catalog& catalog, const NodeOptions& options, const Topic& topic,
+                      const TopicOverrides& after) {
+  const std::size_t factor = topic_factor(catalog, after);
+  return factor < topic_factor(catalog, topic.overrides) &&
+         factor < most_placed(catalog, staying_count(catalog, options), topic);
 }
 
 }  // namespace esc::catalog

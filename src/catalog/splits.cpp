@@ -8,9 +8,6 @@
 namespace esc::catalog {
 namespace {
 
-// A replica applies no deletion while it writes the checkpoint of a split, so it must not run out of space.
-constexpr std::uint64_t kSplitFreeBytesMin = 512 * kMiB;
-
 bool is_nearly_full(const ReportedDisk& disk) {
   return disk.total_bytes > 0 && disk.free_bytes < kSplitFreeBytesMin;
 }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "esc/base/quantity.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/catalog/moves.h"
@@ -19,6 +20,7 @@
 #include "esc/catalog/topic_keys.h"
 #include "esc/catalog/user_change.h"
 #include "esc/wire/api/group_lag.h"
+#include "new_partitions.h"
 
 namespace esc::catalog {
 namespace {
@@ -28,58 +30,6 @@ constexpr std::size_t kInternalTopics = 20;
 constexpr std::size_t kInternalPartitions = 1000;
 
 constexpr std::string_view kClusterWide = " is a cluster-wide setting; change it without specifying a node";
-
-std::int64_t replica_count(const ValidationContext& context, const Catalog& master, RaftGroupId group) {
-  const std::size_t nodes = std::max<std::size_t>(listed_nodes(master, context.options).size(), 1);
-  return static_cast<std::int64_t>(placed_count(master, nodes, group));
-}
-
-// Returns the Raft groups that can receive new partitions of the topic.
-std::vector<RaftGroupId> groups_for(const ValidationContext& context, const Catalog& master,
-                                    std::string_view topic) {
-  std::vector<RaftGroupId> groups = context.groups_in_use;
-  std::erase_if(groups, [&](RaftGroupId group) { return master.is_new_child(group); });
-  const auto reserved = [&](RaftGroupId group) { return is_reserved(master, context.options, group); };
-  if (!is_internal_topic(topic) && !std::ranges::all_of(groups, reserved)) std::erase_if(groups, reserved);
-  return groups;
-}
-
-// Replicas beyond the replication factor do not count, because the planner removes them.
-std::int64_t most_replicas(const ValidationContext& context, const Catalog& master,
-                           const std::vector<RaftGroupId>& groups) {
-  std::int64_t most = 0;
-  for (const RaftGroupId group : groups) most = std::max(most, replica_count(context, master, group));
-  const auto factor = static_cast<std::int64_t>(replication_factor(master));
-  return factor == 0 ? most : std::min(most, factor);
-}
-
-// Assigns each new partition to the Raft group with the fewest partitions of this topic. Ties are broken
-// round-robin. A Raft group with fewer than `replicas_min` replicas gets none, unless no other one has more.
-std::vector<PartitionAssignment> assign(const ValidationContext& context, const Catalog& master,
-                                        const Topic& topic, std::int32_t count, std::int64_t replicas_min) {
-  std::vector<RaftGroupId> groups = groups_for(context, master, topic.name);
-  const std::int64_t needed = std::min(replicas_min, most_replicas(context, master, groups));
-  std::erase_if(groups, [&](RaftGroupId group) { return replica_count(context, master, group) < needed; });
-  const auto may_have_any_id = [&](RaftGroupId group) { return !context.partition_max.contains(group); };
-  if (!master.placements().empty() && !std::ranges::all_of(groups, may_have_any_id))
-    std::erase_if(groups, may_have_any_id);
-  std::vector<std::int64_t> dealt;
-  for (const RaftGroupId group : groups)
-    dealt.push_back(std::ranges::count(topic.partitions, group, &PartitionAssignment::group));
-  std::vector<PartitionAssignment> assignments;
-  PartitionId id = master.next_partition_id();
-  for (const auto& [group, used] : context.partition_max) id = std::max(id, used.next());
-  for (std::int32_t i = 0; i < count; ++i, ++id) {
-    std::size_t chosen = id.value() % groups.size();
-    for (std::size_t n = 1; n < groups.size(); ++n) {
-      const std::size_t next = (id.value() + n) % groups.size();
-      if (dealt[next] < dealt[chosen]) chosen = next;
-    }
-    ++dealt[chosen];
-    assignments.push_back({id, groups[chosen]});
-  }
-  return assignments;
-}
 
 // Returns an error message if the additional topics and partitions would exceed a limit, or else an empty
 // string.
@@ -200,9 +150,6 @@ struct Validator {
   [[nodiscard]] std::vector<NodeId> replicas(RaftGroupId group) const {
     return replicas_of(master, nodes_of(master, context.options).nodes, group);
   }
-  [[nodiscard]] std::int64_t min_insync_replicas(const TopicOverrides& overrides) const {
-    return resolve(context.options.topic_defaults, overrides).min_insync_replicas;
-  }
 };
 
 TopicId new_topic_id(Prng& prng) {
@@ -231,19 +178,8 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
       admin_request.partitions == -1 ? context.options.default_partitions : admin_request.partitions;
   if (count < 1)
     return rejected(wire::ErrorCode::invalid_partitions, "the number of partitions must be at least 1");
-  if (const std::int64_t most =
-          most_replicas(context, master, groups_for(context, master, admin_request.topic));
-      admin_request.replication_factor != -1 &&
-      (admin_request.replication_factor < 1 || admin_request.replication_factor > most)) {
-    const std::string limit = std::to_string(most);
-    const std::string cause = std::cmp_equal(most, replication_factor(master))
-                                  ? std::string(kReplicationFactorKey) + " is " + limit
-                              : most < std::ssize(listed_nodes(master, context.options))
-                                  ? "no Raft group has more than " + limit + " replicas"
-                                  : "this cluster has " + limit + (most == 1 ? " node" : " nodes");
-    return rejected(wire::ErrorCode::invalid_replication_factor,
-                    cause + ", so use a replication factor of " + limit);
-  }
+  if (std::string problem = requested_factor_problem(context, master, admin_request); !problem.empty())
+    return rejected(wire::ErrorCode::invalid_replication_factor, std::move(problem));
   if (std::string over =
           over_limits(context, master, admin_request.topic, 1, static_cast<std::size_t>(count));
       !over.empty())
@@ -257,11 +193,10 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
   if (const Status status = check_topic_budget(context, master, {}, *overrides); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
   adopt_new_defaults(*overrides);
-  const auto replicas_min =
-      std::max<std::int64_t>(admin_request.replication_factor, min_insync_replicas(*overrides));
   Topic topic{
       .id = new_topic_id(context.prng), .name = admin_request.topic, .overrides = *std::move(overrides)};
-  topic.partitions = assign(context, master, topic, count, replicas_min);
+  adopt_requested_factor(context, master, admin_request.replication_factor, topic);
+  topic.partitions = assign_partitions(context, master, topic, count, admin_request.replication_factor);
   outcome.id = topic.id;
   outcome.partitions = count;
   return command::CreateTopic{std::move(topic)};
@@ -293,20 +228,55 @@ Validated Validator::operator()(const AddPartitions& admin_request) const {
           over_limits(context, master, admin_request.topic, 0, static_cast<std::size_t>(added));
       !over.empty())
     return rejected(wire::ErrorCode::policy_violation, std::move(over));
-  return command::AddPartitions{
-      topic->id, assign(context, master, *topic, added, min_insync_replicas(topic->overrides))};
+  return command::AddPartitions{topic->id, assign_partitions(context, master, *topic, added)};
+}
+
+// Removes the confirmation of fewer replicas from the changes, and returns whether they had it.
+bool take_confirmation(SettingsChange& wanted) {
+  return std::erase_if(wanted.changes, [](const ConfigChange& change) {
+           return change.key == kReduceReplicasKey && change.value == "true";
+         }) > 0;
+}
+
+// Removes the changes of a topic's own replication factor, and returns the resulting factor or 0. A request
+// that replaces all settings keeps the factor, because clients do not see it among them.
+Result<std::size_t> take_own_factor(SettingsChange& wanted, std::size_t factor) {
+  for (const ConfigChange& change : wanted.changes) {
+    if (change.key != kTopicFactorKey) continue;
+    const bool removes = change.operation == ConfigChange::Operation::remove;
+    const std::int64_t value = removes ? 0 : parse_integer(trimmed(change.value)).value_or(0);
+    if (!removes && (change.operation != ConfigChange::Operation::set || !is_replication_factor(value)))
+      return fail(Errc::invalid_argument, change.key + " must be set to 3 or 5");
+    factor = static_cast<std::size_t>(value);
+  }
+  std::erase_if(wanted.changes, [](const ConfigChange& change) { return change.key == kTopicFactorKey; });
+  return factor;
 }
 
 Validated Validator::operator()(const ConfigureTopic& admin_request) const {
   const Topic* topic = master.find(std::string_view(admin_request.topic));
   if (topic == nullptr) return no_such_topic();
-  auto changed = change_overrides(defaults_now(context), topic->overrides, admin_request.wanted.changes,
-                                  admin_request.wanted.replaces_all);
+  SettingsChange wanted = admin_request.wanted;
+  const bool may_reduce = take_confirmation(wanted);
+  const auto factor = take_own_factor(wanted, own_factor(topic->overrides));
+  if (!factor) return rejected(wire::ErrorCode::invalid_config, factor.error().message);
+  auto changed =
+      change_overrides(defaults_now(context), topic->overrides, wanted.changes, wanted.replaces_all);
   if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
   if (const Status status = check_level(context, *changed); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
   if (const Status status = check_topic_budget(context, master, topic->overrides, *changed); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
+  std::erase_if(*changed, [](const auto& setting) { return setting.first == kTopicFactorKey; });
+  if (*factor != 0) changed->emplace_back(kTopicFactorKey, std::to_string(*factor));
+  if (std::string problem = topic_factor_problem(master, context.options, *topic, *changed); !problem.empty())
+    return rejected(wire::ErrorCode::invalid_config, std::move(problem));
+  if (!may_reduce && reduces_replicas(master, context.options, *topic, *changed)) {
+    return rejected(
+        wire::ErrorCode::policy_violation,
+        "a lower replication factor deletes replicas; to confirm, add --yes to esctl topic alter, or "
+        "set reduce.replicas=true in the same request");
+  }
   return command::SetOverrides{topic->id, *std::move(changed)};
 }
 
@@ -352,9 +322,7 @@ Validated Validator::operator()(const ConfigureOwner& admin_request) const {
   const SettingsOwner& owner = admin_request.owner;
   const bool of_group = owner.type == kResourceGroup;
   SettingsChange wanted = admin_request.wanted;
-  const bool may_reduce = !of_group && std::erase_if(wanted.changes, [](const ConfigChange& change) {
-                                         return change.key == kReduceReplicasKey && change.value == "true";
-                                       }) > 0;
+  const bool may_reduce = !of_group && take_confirmation(wanted);
   const Settings& before = master.settings_of(owner);
   const bool known =
       of_group || owner.name.empty() ||

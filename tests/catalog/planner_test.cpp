@@ -28,6 +28,21 @@ class Planning : public testing::Test, protected PlannedCluster {
                                [text](const std::string& each) { return each.contains(text); });
   }
   static NodeId node(std::uint32_t number) { return NodeId(number); }
+  // An empty `factor` removes the topic's own.
+  Code set_topic_factor(const std::string& topic, const std::string& factor, bool confirms = false) {
+    SettingsChange wanted{
+        .changes = {{factor.empty() ? ConfigChange::Operation::remove : ConfigChange::Operation::set,
+                     std::string(kTopicFactorKey), factor}}};
+    if (confirms) wanted.changes.push_back({.key = std::string(kReduceReplicasKey), .value = "true"});
+    return submit(ConfigureTopic{topic, wanted});
+  }
+  // Returns the numbers of replicas that the topic's partitions have.
+  std::set<std::size_t> replica_counts(const std::string& topic) const {
+    std::set<std::size_t> counts;
+    for (const PartitionAssignment& partition : catalog.find(topic)->partitions)
+      counts.insert(placed(partition.group).size());
+    return counts;
+  }
 };
 
 class PlanningInRacks : public Planning {
@@ -90,17 +105,121 @@ TEST_F(Planning, the_factor_of_the_files_counts_when_all_nodes_agree) {
   EXPECT_EQ(replication_factor(catalog), 3U);
 }
 
-TEST_F(Planning, new_topics_avoid_the_reserved_raft_groups_and_get_no_more_than_the_factor) {
+TEST_F(Planning, new_topics_avoid_the_reserved_raft_groups) {
   grow_to(6);
-  EXPECT_EQ(submit(CreateTopic{.topic = "five", .replication_factor = 5}), Code::invalid_replication_factor);
-  EXPECT_TRUE(message.starts_with("default.replication.factor is 3")) << message;
   create("later", 12);
   create("__esctl_canary", 9);
-  const std::vector<std::uint32_t> partitions = count_partitions(catalog, options);
   for (const RaftGroupId id : groups()) {
-    EXPECT_EQ(partitions[id.value()] == 0, id.value() < 3);
+    EXPECT_EQ(catalog.contents(id).partitions == 0, id.value() < 3);
     EXPECT_EQ(std::ranges::count(catalog.find("__esctl_canary")->partitions, id, &PartitionAssignment::group),
               1);
+  }
+}
+
+// --- the replication factor of a topic ---
+
+using Counts = std::set<std::size_t>;
+
+TEST_F(PlanningInRacks, a_topic_gets_its_own_factor_and_only_that_topic_is_copied) {
+  grow_to(6);
+  create("payments", 12, kGiB);
+  options.balances = false;
+  ASSERT_EQ(set_topic_factor("payments", "5"), Code::none);
+  EXPECT_TRUE(settle().obstacles.empty());
+  EXPECT_EQ(replica_counts("payments"), Counts{5});
+  EXPECT_EQ(replica_counts("orders"), Counts{3});
+  EXPECT_EQ(copied_bytes, 2 * 12 * kGiB);
+
+  const std::size_t before = groups().size();
+  create("later", 24);
+  ASSERT_EQ(submit(CreateTopic{.topic = "five", .partitions = 24, .replication_factor = 5}), Code::none);
+  ASSERT_EQ(submit(AddPartitions{"payments", 24}), Code::none);
+  ASSERT_EQ(submit(ConfigureTopic{"payments", {.replaces_all = true}}), Code::none);
+  settle();
+  EXPECT_EQ(groups().size(), before) << "new partitions should go to the Raft groups with their factor";
+  EXPECT_EQ(replica_counts("later"), Counts{3});
+  EXPECT_EQ(replica_counts("payments"), Counts{5});
+
+  options.balances = true;
+  EXPECT_EQ(set_topic_factor("payments", "3"), Code::policy_violation);
+  EXPECT_EQ(set_topic_factor("payments", ""), Code::policy_violation);
+  ASSERT_EQ(set_topic_factor("payments", "", true), Code::none);
+  settle();
+  EXPECT_EQ(replica_counts("payments"), Counts{3});
+  EXPECT_EQ(replica_counts("five"), Counts{5});
+}
+
+TEST_F(Planning, the_first_topic_with_a_higher_factor_has_its_replicas_at_once) {
+  grow_to(9);
+  EXPECT_EQ(submit(CreateTopic{.topic = "six", .replication_factor = 6}), Code::invalid_replication_factor);
+  EXPECT_TRUE(message.starts_with("a topic can have at most 5 replicas")) << message;
+  EXPECT_EQ(submit(CreateTopic{.topic = "__five", .replication_factor = 5}),
+            Code::invalid_replication_factor);
+  ASSERT_EQ(submit(CreateTopic{.topic = "four", .partitions = 6, .replication_factor = 4}), Code::none);
+  EXPECT_EQ(replica_counts("four"), Counts{5});
+  settle();
+  EXPECT_EQ(replica_counts("four"), Counts{5});
+  EXPECT_EQ(catalog.contents(RaftGroupId(0)).partitions, 0U);
+}
+
+TEST_F(Planning, a_topic_with_a_lower_factor_does_not_take_replicas_from_others) {
+  grow_to(6);
+  ASSERT_EQ(set_factor(5), Code::none);
+  create("__heartbeats", 9);
+  ASSERT_EQ(submit(DeleteTopic{.topic = "orders"}), Code::none);
+  ASSERT_EQ(submit(CreateTopic{.topic = "logs", .partitions = 6, .replication_factor = 1}), Code::none);
+  ASSERT_EQ(submit(CreateTopic{
+                .topic = "safe", .replication_factor = 3, .settings = {{"min.insync.replicas", "4"}}}),
+            Code::none);
+  settle();
+  EXPECT_EQ(replica_counts("logs"), Counts{3});
+  EXPECT_EQ(replica_counts("safe"), Counts{5});
+  EXPECT_EQ(replica_counts("__heartbeats"), Counts{5});
+}
+
+TEST_F(Planning, an_impossible_factor_of_a_topic_is_rejected) {
+  create("early", 3);
+  EXPECT_EQ(set_topic_factor("early", "3"), Code::invalid_config);
+  EXPECT_TRUE(message.contains("esctl balance --replicas 3")) << message;
+  grow_to(4);
+  EXPECT_EQ(set_topic_factor("orders", "5"), Code::invalid_config);
+  add_node();
+  create("__internal", 1);
+  for (const char* value : {"0", "4", "7", "five", "99999999999999999999"})
+    EXPECT_EQ(set_topic_factor("orders", value), Code::invalid_config) << value;
+  EXPECT_EQ(set_topic_factor("__internal", "5"), Code::invalid_config);
+  ASSERT_EQ(submit(CreateTopic{
+                .topic = "safe", .replication_factor = 5, .settings = {{"min.insync.replicas", "4"}}}),
+            Code::none);
+  EXPECT_EQ(set_topic_factor("safe", "3", true), Code::invalid_config);
+  settle();
+  EXPECT_TRUE(drain(node(5)).starts_with("a topic has the replication factor 5"));
+}
+
+TEST_F(Planning, a_raft_group_that_cannot_split_gets_the_higher_factor_as_a_whole) {
+  grow_to(6, 0);
+  create("payments", 12);
+  for (auto& [id, machine] : machines) machine.disk = 400 * kMiB;
+  ASSERT_EQ(set_topic_factor("payments", "5"), Code::none);
+  EXPECT_TRUE(has_obstacle(settle(), "cannot be split"));
+  EXPECT_EQ(replica_counts("payments"), Counts{5});
+}
+
+TEST_F(Planning, a_loaded_catalog_has_the_same_contents) {
+  grow_to(6);
+  ASSERT_EQ(submit(CreateTopic{.topic = "five", .partitions = 7, .replication_factor = 5}), Code::none);
+  create("deleted", 9);
+  settle();
+  ASSERT_EQ(submit(AddPartitions{"five", 9}), Code::none);
+  ASSERT_EQ(set_topic_factor("orders", "3"), Code::none);
+  ASSERT_EQ(submit(DeleteTopic{.topic = "deleted"}), Code::none);
+  std::vector<std::byte> saved;
+  catalog.save(saved);
+  Catalog loaded = catalog;
+  ASSERT_TRUE(loaded.load(saved));
+  for (const RaftGroupId id : groups()) {
+    EXPECT_EQ(loaded.contents(id).partitions, catalog.contents(id).partitions);
+    EXPECT_EQ(loaded.contents(id).by_factor, catalog.contents(id).by_factor);
   }
 }
 
@@ -216,6 +335,26 @@ TEST_F(Planning, a_stalled_move_returns_to_the_node_that_has_the_data) {
   settle_after_delay();
   EXPECT_EQ(placed(id), before);
   EXPECT_EQ(catalog.placement(id)->reason, MoveReason::stalled);
+}
+
+TEST_F(Planning, the_shortest_delay_does_not_cancel_a_move_that_is_about_to_begin) {
+  grow_to(6);
+  options.balance_delay = kSecond;
+  const NodeId added = add_node();
+  machines[added].receives = false;
+  plan();
+  for (int step = 0; step < 20 && catalog.split() != nullptr; ++step) {
+    advance();
+    plan();
+  }
+  ASSERT_GT(steps_with("(balance)"), 0);
+  plan();
+  advance(2 * kSecond);
+  plan();
+  EXPECT_EQ(steps_with("(stalled)"), 0);
+  advance(2 * kSecond);
+  plan();
+  EXPECT_GT(steps_with("(stalled)"), 0);
 }
 
 TEST_F(Planning, a_node_to_which_copies_stall_is_reported_and_avoided_until_it_restarts) {

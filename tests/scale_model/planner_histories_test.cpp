@@ -46,7 +46,7 @@ class History {
   void happen() {
     const NodeId node = nodes()[prng_.below(nodes().size())].node;
     PlannedCluster::Machine& machine = cluster_.machines[node];
-    switch (prng_.below(9)) {
+    switch (prng_.below(10)) {
       case 0:
       case 1:
         for (std::uint64_t more = 1 + prng_.below(nodes_max_ / 2); more > 0 && nodes().size() < nodes_max_;
@@ -64,6 +64,12 @@ class History {
       case 6:
         (void)cluster_.submit(DeleteTopic{.topic = "t" + std::to_string(prng_.below(topics_ + 1))});
         return;
+      case 7:
+        (void)cluster_.submit(ConfigureTopic{
+            "t" + std::to_string(prng_.below(topics_ + 1)),
+            {.changes = {{.key = std::string(kTopicFactorKey), .value = prng_.chance(1, 2) ? "3" : "5"},
+                         {.key = std::string(kReduceReplicasKey), .value = "true"}}}});
+        return;
       default:
         cluster_.create("t" + std::to_string(topics_++), static_cast<std::int32_t>(prng_.between(1, 100)),
                         prng_.below(4 * kGiB));
@@ -71,13 +77,23 @@ class History {
   }
 
   void check_groups() {
-    const std::vector<std::uint32_t> partitions = count_partitions(cluster_.catalog, cluster_.options);
     const std::size_t factor = std::min(replication_factor(cluster_.catalog), nodes().size());
+    std::map<RaftGroupId, std::size_t> factors;
+    for (const auto& [name, topic] : cluster_.catalog.topics()) {
+      const std::size_t own = std::min(topic_factor(cluster_.catalog, topic.overrides), nodes().size());
+      for (const PartitionAssignment& partition : topic.partitions) {
+        factors[partition.group] = own;
+        EXPECT_EQ(cluster_.placed(partition.group).size(), own) << "topic " << name;
+      }
+    }
     for (const RaftGroupId id : cluster_.groups()) {
       const PlannedCluster::Nodes placed = cluster_.placed(id);
       const bool reserved = id.value() < 3 && nodes().size() >= 5;
-      EXPECT_EQ(placed.size(), reserved ? 5 : factor) << "Raft group " << id.value();
-      EXPECT_TRUE(!reserved || partitions[id.value()] == 0 || nodes().size() == factor);
+      EXPECT_EQ(placed.size(), reserved               ? 5
+                               : factors.contains(id) ? factors[id]
+                                                      : factor)
+          << "Raft group " << id.value();
+      EXPECT_TRUE(!reserved || cluster_.catalog.contents(id).partitions == 0 || nodes().size() == factor);
       std::map<std::string, int> in_rack;
       for (const NodeRecord& node : nodes()) in_rack[node.rack] += cluster_.has(id, node.node) ? 1 : 0;
       int most = 0;
@@ -91,9 +107,20 @@ class History {
   // Racks of different sizes can force any imbalance, so the loads are compared within each rack.
   void check_nodes() {
     EXPECT_TRUE(cluster_.catalog.draining().empty());
-    const auto use = [this](const NodeRecord& node) {
-      return static_cast<double>(cluster_.bytes_on(node.node)) * PlannedCluster::kDisk /
-             static_cast<double>(cluster_.machines[node.node].disk);
+    // The planner also weighs the records that the partitions are expected to get, which is 1 GiB per node.
+    std::map<RaftGroupId, double> shares;
+    double all_shares = 0;
+    for (const RaftGroupId id : cluster_.groups()) {
+      const std::uint32_t partitions = cluster_.catalog.contents(id).partitions;
+      all_shares += shares[id] =
+          std::max(partitions, is_reserved(cluster_.catalog, cluster_.options, id) ? 0U : 1U);
+    }
+    const auto use = [&](const NodeRecord& node) {
+      double share = 0;
+      for (const auto& [id, each] : shares) share += cluster_.has(id, node.node) ? each / all_shares : 0;
+      return share * static_cast<double>(kGiB * nodes().size()) +
+             static_cast<double>(cluster_.bytes_on(node.node)) * PlannedCluster::kDisk /
+                 static_cast<double>(cluster_.machines[node.node].disk);
     };
     std::map<std::string, std::vector<double>> uses;
     double mean = 0;
@@ -105,9 +132,9 @@ class History {
     }
     if (nodes().size() <= replication_factor(cluster_.catalog)) return;
     EXPECT_GE(cluster_.groups().size(), nodes().size() + (nodes().size() >= 5 ? 3 : 0));
-    // Partitions that cannot be divided and the expected records loosen the bound.
+    // Partitions that cannot be divided loosen the bound.
     for (const auto& [rack, each] : uses) {
-      EXPECT_LE(std::ranges::max(each) - std::ranges::min(each), 0.2 * mean + 8.0 * kGiB) << "rack " << rack;
+      EXPECT_LE(std::ranges::max(each) - std::ranges::min(each), 0.2 * mean + 5.0 * kGiB) << "rack " << rack;
     }
   }
 

@@ -39,6 +39,13 @@ struct CatalogChange {
   bool unknown = false;  // the command comes from a later release, so this catalog is no longer usable
 };
 
+// The numbers of partitions in a Raft group.
+struct GroupContents {
+  std::uint32_t partitions = 0;  // without those of internal topics
+  // The key is a topic's own replication factor, or 0. Only the canary topic is omitted, and no count is 0.
+  std::map<std::size_t, std::uint32_t> by_factor{};
+};
+
 class Catalog {
  public:
   Catalog() = default;
@@ -94,6 +101,7 @@ class Catalog {
   [[nodiscard]] const Quotas& quotas() const { return quotas_; }
   // Returns an exclusive upper bound on the ids of the Raft groups that contain partitions.
   [[nodiscard]] RaftGroupId groups_used() const { return groups_used_; }
+  [[nodiscard]] const GroupContents& contents(RaftGroupId group) const;
   [[nodiscard]] Index applied() const { return applied_; }
   [[nodiscard]] PartitionId next_partition_id() const { return next_partition_id_; }
   [[nodiscard]] bool never_had_topics() const { return next_partition_id_ == PartitionId(1); }
@@ -123,6 +131,8 @@ class Catalog {
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
   void note(const PartitionAssignment& assignment);
+  // Adds the topic's partitions to contents() if `step` is 1, and subtracts them if it is -1.
+  void count(const Topic& topic, int step);
 
   std::map<std::string, Topic, std::less<>> topics_;
   std::map<TopicId, std::string> names_;
@@ -139,6 +149,7 @@ class Catalog {
   std::size_t acl_count_ = 0;
   Quotas quotas_;
   RaftGroupId groups_used_;
+  std::map<RaftGroupId, GroupContents> contents_;
   Index applied_;
   PartitionId next_partition_id_{1};
   std::size_t partition_count_ = 0;

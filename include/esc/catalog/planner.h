@@ -11,7 +11,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "esc/catalog/moves.h"
 
@@ -51,12 +50,9 @@ class Planner {
   };
   using Watched = std::map<std::pair<Condition, std::uint64_t>, Nanos>;
 
-  Watched since_;  // the conditions that the last pass saw, and when each began
-  std::vector<std::uint32_t>
-      partitions_;  // the result of count_partitions() at the catalog index `counted_at_`
-  Index counted_at_;
+  Watched since_;                       // the conditions that the last pass saw, and when each began
   std::map<NodeId, Nanos> stalled_at_;  // when the copies to each node were found stalled
-  Nanos split_seen_at_ = 0;             // reported sizes are outdated for a moment after a split
+  std::optional<Nanos> split_seen_at_;  // reported sizes are outdated for a moment after a split
 };
 
 // Returns the reason why the replicas of the node cannot move to other nodes, or an empty string if they can.

@@ -13,6 +13,7 @@
 #include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/catalog/node_settings.h"
+#include "esc/catalog/replication_factor.h"
 #include "esc/wire/api/incremental_alter_configs.h"
 #include "handlers.h"
 
@@ -52,7 +53,8 @@ using Named = std::map<std::pair<std::int8_t, std::string_view>, std::size_t>;
 struct Draft {
   catalog::CatalogRequest& admin_request;
   catalog::SettingsChange& wanted;  // part of `admin_request`
-  const BrokerOptions& of_file;
+  CoreContext& context;
+  const Request& request;
   bool may_change_access = false;
   std::set<std::string_view> keys{};
 
@@ -120,10 +122,17 @@ void Draft::add(Operation operation, std::string_view name, wire::NullableString
                              "; authenticate as an administrator, or run esctl config set with --socket "
                              "DATA_DIR/admin.sock on a node");
   }
+  // A reassignment needs this permission in Kafka, and the resulting splits are permanent.
+  if (configure == nullptr && key == catalog::kTopicFactorKey &&
+      admin_request.outcome.code == wire::ErrorCode::none) {
+    if (const wire::ErrorCode denial = Access(context, request).check_cluster(auth::Operation::alter);
+        denial != wire::ErrorCode::none)
+      admin_request.reject(denial, "changing a replication factor needs the Alter permission on the cluster");
+  }
   const bool with_value = value && operation != Operation::remove;
   // The controller checks its own file, which may differ from this node's.
   if (with_value && may_change_access) {
-    if (const Status status = catalog::check_against_file(of_file, key, *value); !status)
+    if (const Status status = catalog::check_against_file(context.file_options(), key, *value); !status)
       admin_request.reject(wire::ErrorCode::invalid_config, status.error().message);
   }
   wanted.changes.push_back(
@@ -151,8 +160,7 @@ Draft add_admin_request(CoreContext& context, AdminCall& call, Named& named, std
     catalog::CatalogRequest& admin_request =
         call.admin_requests.emplace_back(catalog::ConfigureTopic{.topic = std::string(name)});
     if (rejection != wire::ErrorCode::none) admin_request.reject(rejection, std::string(kNotAuthorized));
-    return {admin_request, std::get<catalog::ConfigureTopic>(admin_request.asked).wanted,
-            context.file_options()};
+    return {admin_request, std::get<catalog::ConfigureTopic>(admin_request.asked).wanted, context, request};
   }
   catalog::CatalogRequest& admin_request = call.admin_requests.emplace_back(
       catalog::ConfigureOwner{.owner = {.type = type, .name = std::string(name)}});
@@ -167,8 +175,8 @@ Draft add_admin_request(CoreContext& context, AdminCall& call, Named& named, std
         "dynamic settings of nodes and consumer groups need feature level 2: upgrade all nodes, "
         "then run esctl cluster upgrade --finalize. Until then, use the configuration file");
   }
-  return {admin_request, std::get<catalog::ConfigureOwner>(admin_request.asked).wanted,
-          context.file_options(), request.client().administrator && is_person(request.client())};
+  return {admin_request, std::get<catalog::ConfigureOwner>(admin_request.asked).wanted, context, request,
+          request.client().administrator && is_person(request.client())};
 }
 
 }  // namespace

@@ -17,7 +17,8 @@ namespace {
 
 constexpr std::string_view kOnlyReorders =
     "a reassignment can only reorder the current replicas; list each of their nodes once, with the preferred "
-    "leader first. To move the partition with its whole Raft group, use esctl cluster move";
+    "leader first. To move the partition with its whole Raft group, use esctl cluster move. To change the "
+    "number of replicas, use esctl topic alter --replicas";
 
 constexpr std::string_view kOneLeader =
     "the request has a different replica order for another partition in the same Raft group; these "

@@ -6,6 +6,7 @@
 #include "../core/access.h"
 #include "../requests/respond.h"
 #include "client_call.h"
+#include "esc/catalog/replication_factor.h"
 #include "esc/wire/api/create_partitions.h"
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/delete_topics.h"
@@ -21,6 +22,10 @@ namespace {
 constexpr std::int16_t kStrictCreation = 6;
 constexpr std::int16_t kStrictDeletion = 5;
 constexpr std::int16_t kStrictGrowth = 3;
+
+constexpr std::string_view kNoAssignments =
+    "the cluster chooses the nodes of a partition; specify a partition count and a replication factor "
+    "instead of an assignment";
 
 template <class T>
 std::span<T> answers(Broker& broker, AdminCall& call) {
@@ -57,6 +62,7 @@ void handle_create_topics(Broker& broker, Request& request) {
   auto call = std::make_unique<AdminCall>(request, &respond_to_create_topics, asked->validate_only);
   const Access access(broker.context(), request);
   const std::vector<NodeView>& nodes = broker.context().cluster().nodes();
+  const bool is_placed = !broker.context().cluster().catalog().placements().empty();
   for (const auto& topic : asked->topics) {
     catalog::CreateTopic wanted{.topic = std::string(topic.name),
                                 .partitions = topic.num_partitions,
@@ -67,7 +73,7 @@ void handle_create_topics(Broker& broker, Request& request) {
     if (!topic.assignments.empty()) wanted.partitions = static_cast<std::int32_t>(topic.assignments.size());
     const bool for_canaries = makes_canaries(broker.context().cluster(), access, wanted);
     // Only the Raft groups that are on every node can satisfy an assignment.
-    if (!topic.assignments.empty() && !broker.context().cluster().catalog().placements().empty())
+    if (!topic.assignments.empty() && is_placed)
       wanted.replication_factor = static_cast<std::int16_t>(nodes.size());
     catalog::CatalogRequest& admin_request = call->admin_requests.emplace_back(std::move(wanted));
     if (!topic.assignments.empty() && (topic.num_partitions != -1 || topic.replication_factor != -1))
@@ -78,8 +84,9 @@ void handle_create_topics(Broker& broker, Request& request) {
       const auto id_of = [](const NodeView& node) { return to_wire(node.record.node); };
       if (std::ranges::is_permutation(nodes, assignment.broker_ids, {}, id_of)) continue;
       admin_request.reject(wire::ErrorCode::invalid_replica_assignment,
-                           "an assignment must have all " + std::to_string(nodes.size()) +
-                               " nodes; list each node once, in any order");
+                           is_placed ? std::string(kNoAssignments)
+                                     : "an assignment must have all " + std::to_string(nodes.size()) +
+                                           " nodes; list each node once, in any order");
     }
     if (!for_canaries) reject(admin_request, access.check_creation(topic.name));
   }
@@ -253,12 +260,16 @@ const CreatedConfigs& show_created(const Broker& broker, const catalog::TopicOve
   return created.answers;
 }
 
-// Returns the lowest replication factor among the topic's partitions.
-std::size_t fewest_replicas(const CoreContext& context, const TopicId& id) {
+// Returns the lowest replication factor among the topic's partitions. The planner may still be applying a
+// topic's own factor.
+std::size_t fewest_replicas(const CoreContext& context, const TopicId& id, std::int16_t requested) {
   const ClusterView& cluster = context.cluster();
   std::size_t fewest = context.replication_factor();
   const TopicView* const view = cluster.find(id);
-  if (view == nullptr) return fewest;  // the request was only validated
+  if (view == nullptr)  // the request was only validated
+    return std::cmp_greater(requested, fewest) ? static_cast<std::size_t>(requested) : fewest;
+  if (const std::size_t own = catalog::own_factor(view->topic->overrides); own != 0)
+    return std::min(own, cluster.nodes().size());
   for (const catalog::PartitionAssignment& partition : view->topic->partitions)
     fewest = std::min(fewest, cluster.replicas(partition.group).size());
   return fewest;
@@ -285,7 +296,8 @@ void respond_to_create_topics(Broker& broker, AdminCall& call) {
       continue;
     }
     results[i].num_partitions = outcome.partitions;
-    results[i].replication_factor = static_cast<std::int16_t>(fewest_replicas(broker.context(), outcome.id));
+    results[i].replication_factor = static_cast<std::int16_t>(
+        fewest_replicas(broker.context(), outcome.id, admin_request.replication_factor));
     if (with_settings) results[i].configs = show_created(broker, admin_request.settings, shown);
   }
   wire::CreateTopicsResponse response;

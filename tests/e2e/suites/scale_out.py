@@ -143,7 +143,7 @@ def a_cluster_without_a_factor_gets_one_and_rebuilds_a_dead_node(context: Contex
     esctl("config", "remove", "balance")
     check_equal([len(group["nodes"]) for group in balanced_groups(cluster, esctl)], [5] * 3 + [3] * 5, "the replicas of each Raft group")
     esctl("topic", "create", "later", "-r", "3")
-    esctl.fails(FAILURE, "default.replication.factor is 3", "topic", "create", "five", "-r", "5")
+    esctl.fails(FAILURE, "this cluster has 5 nodes", "topic", "create", "six", "-r", "6")
     esctl.fails(FAILURE, "gives this Raft group 3 replicas", "cluster", "move", "4", "--all")
 
     cluster[2].kill()
