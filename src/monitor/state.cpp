@@ -9,7 +9,9 @@
 #include "esc/base/sorting.h"
 #include "esc/base/text.h"
 #include "esc/base/wall_clock.h"
+#include "esc/client/placement.h"
 #include "esc/monitor/http_address.h"
+#include "esc/monitor/placement_json.h"
 #include "esc/wire/api/describe_nodes.h"
 
 namespace esc::monitor {
@@ -175,6 +177,8 @@ std::vector<State::RaftGroup> State::groups() const {
                .behind = {},
                .behind_ms = {}};
       for (const auto& peer : told.peers) {
+        // The target of a move shows as the progress of that move, and not as lag.
+        if (!told.former_nodes.empty() && std::ranges::count(told.former_nodes, peer.node_id) == 0) continue;
         group.behind[peer.node_id] =
             peer.position_known() ? std::max<std::int64_t>(told.last_index - peer.match_index, 0) : -1;
         group.behind_ms[peer.node_id] = peer.behind_ms;
@@ -314,6 +318,7 @@ Json State::json(const std::vector<RaftGroup>& groups) const {
   json["nodes"] = Json::array();
   for (const Node& node : nodes_) json["nodes"].push_back(node_json(node, groups));
   std::int64_t partitions = 0;
+  const std::vector<client::GroupPlacement> placements = client::placements_of(words());
   json["groups"] = Json::array();
   for (std::size_t i = 0; i < groups.size(); ++i) {
     const RaftGroup& group = groups[i];
@@ -322,8 +327,12 @@ Json State::json(const std::vector<RaftGroup>& groups) const {
                               {"leader", json::or_null(group.leader)},
                               {"term", group.term},
                               {"elected_ms", json::or_null(group.elected_ms)},
-                              {"voters", group.voters}});
+                              {"voters", group.voters},
+                              {"nodes", placements[i].nodes},
+                              {"partitions", json::or_null(placements[i].partitions)},
+                              {"bytes", json::or_null(placements[i].bytes)}});
   }
+  json["balance"] = balance_json(client::leader_status(words(), 0), placements);
   json["partitions"] = partitions;
   json["events"] = records_;
   json["events_per_second"] = records_per_second_;

@@ -309,6 +309,38 @@ TEST_F(WithRights, only_administrators_switch_them_and_for_all_nodes) {
   EXPECT_EQ(ask<wire::MetadataResponse>(wire::MetadataRequest{}, 9).topics.size(), 1u);
 }
 
+TEST_F(WithRights, the_replication_factor_of_a_topic_needs_alter_on_the_cluster) {
+  using Alter = wire::IncrementalAlterConfigsRequest;
+  const std::array configs = {Alter::Resource::Config{.name = "replication.factor", .value = "5"}};
+  const std::array resources = {
+      Alter::Resource{.resource_type = kTopicSettings, .resource_name = "orders", .configs = configs}};
+  const auto change = [&] {
+    return ask<wire::IncrementalAlterConfigsResponse>(Alter{.resources = resources}, 1)
+        .responses[0]
+        .error_code;
+  };
+  switch_on();
+  ASSERT_EQ(create(rule(Permission::allow, Operation::alter_configs, ResourceType::topic)), ErrorCode::none);
+  EXPECT_EQ(change(), ErrorCode::cluster_authorization_failed);
+  ASSERT_EQ(create(rule(Permission::allow, Operation::alter, ResourceType::cluster)), ErrorCode::none);
+  EXPECT_EQ(change(), ErrorCode::invalid_config) << "a single node has no replication factor";
+}
+
+TEST_F(WithRights, the_status_has_the_raft_groups_only_of_topics_that_the_client_may_describe) {
+  const std::array<wire::String, 3> topics = {"orders", "missing", "orders"};
+  const auto status = [&] {
+    return ask<wire::NodeStatusResponse>(wire::NodeStatusRequest{.placed_topics = topics}, 0);
+  };
+  switch_on();
+  ASSERT_EQ(create(rule(Permission::allow, Operation::describe, ResourceType::cluster)), ErrorCode::none);
+  EXPECT_EQ(status().topic_placements.size(), 0U);
+  ASSERT_EQ(create(rule(Permission::allow, Operation::describe, ResourceType::topic)), ErrorCode::none);
+  const auto shown = status();
+  EXPECT_EQ(shown.topic_placements.size(), 1U);
+  EXPECT_EQ(shown.placement_of("orders").raft_group_of(0), 0);
+  EXPECT_EQ(shown.placement_of("orders").raft_group_of(1), -1);
+}
+
 TEST_F(WithRights, rules_are_told_as_they_were_created) {
   const auth::Acl wanted = rule(Permission::allow, Operation::write, ResourceType::topic, "orders");
   EXPECT_EQ(create(wanted, kStranger), ErrorCode::security_disabled);

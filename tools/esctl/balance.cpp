@@ -14,7 +14,8 @@ namespace esc::esctl {
 namespace {
 
 struct NodeShare {
-  std::int64_t replicas = 0;
+  std::int64_t replicas = 0;  // of Raft groups
+  std::int64_t partitions = 0;
   std::int64_t bytes = 0;
 };
 
@@ -22,17 +23,15 @@ NodeShare share_of(const NodeReport& node) {
   NodeShare share;
   for (const GroupReport& group : node.groups) {
     share.replicas += group.absent ? 0 : 1;
+    share.partitions += group.absent ? 0 : std::max(group.topic_partitions, 0);
     share.bytes += std::max<std::int64_t>(group.stored_bytes, 0);
   }
-  return node.answered() ? share : NodeShare{-1, -1};
+  return node.answered() ? share : NodeShare{-1, -1, -1};
 }
 
 std::vector<GroupPlacement> changes_of(const ClusterReport& report) {
-  std::vector<GroupPlacement> changes;
-  for (std::size_t group = 0; group < placed_groups(report); ++group) {
-    GroupPlacement each = placement_of(report, group);
-    if (!each.former.empty() || each.split_from >= 0) changes.push_back(std::move(each));
-  }
+  std::vector<GroupPlacement> changes = placements_of(report);
+  std::erase_if(changes, [](const GroupPlacement& each) { return !each.moving() && each.split_from < 0; });
   return changes;
 }
 
@@ -54,9 +53,8 @@ Status set_factor(const Options& options, const BalanceOptions& wanted) {
   const auto report = report_balance(options);
   if (!report) return std::unexpected(report.error());
   std::size_t most = 0;
-  for (std::size_t group = 0; group < report->groups(); ++group) {
-    if (const GroupPlacement each = placement_of(*report, group); each.partitions != 0)
-      most = std::max(most, each.nodes.size());
+  for (const GroupPlacement& each : placements_of(*report)) {
+    if (each.partitions != 0) most = std::max(most, each.nodes.size());
   }
   ConfigChangeOptions change{.settings = {fmt::format("default.replication.factor={}", wanted.replicas)}};
   if (std::cmp_greater(most, wanted.replicas) &&
@@ -106,6 +104,7 @@ void print_balance_json(const ClusterReport& report, const wire::NodeStatusRespo
     Json json = Json::object();
     json.set("id", node.id)
         .set("replicas", json_or_null(share.replicas))
+        .set("partitions", json_or_null(share.partitions))
         .set("leads", report.groups_led(node.id));
     nodes.push(json.set("bytes", json_or_null(share.bytes))
                    .set("disk_free_bytes", json_or_null(node.disk_free_bytes)));
@@ -157,16 +156,20 @@ void print_balance_text(const ClusterReport& report, const wire::NodeStatusRespo
     fmt::print("{}.\n", client::capitalized(shown(status.balance_activity)));
   for (const wire::String obstacle : status.balance_obstacles) fmt::print("Obstacle: {}.\n", shown(obstacle));
   using enum Table::Align;
-  Table table(
-      {{"NODE", right}, {"REPLICAS", right}, {"LEADS", right}, {"SIZE", right}, {"DISK FREE", right}});
+  Table table({{"NODE", right},
+               {"RAFT GROUPS", right},
+               {"LEADS", right},
+               {"PARTITIONS", right},
+               {"SIZE", right},
+               {"DISK FREE", right}});
   for (const NodeReport& node : report.nodes) {
     const NodeShare share = share_of(node);
     if (node.answered()) {
       table.add({std::to_string(node.id), std::to_string(share.replicas),
-                 std::to_string(report.groups_led(node.id)), size_text(share.bytes),
-                 node.disk_free_bytes < 0 ? "" : size_text(node.disk_free_bytes)});
+                 std::to_string(report.groups_led(node.id)), std::to_string(share.partitions),
+                 size_text(share.bytes), node.disk_free_bytes < 0 ? "" : size_text(node.disk_free_bytes)});
     } else {
-      table.add({std::to_string(node.id), "UNREACHABLE", "", "", ""}, Tone::bad);
+      table.add({std::to_string(node.id), "UNREACHABLE", "", "", "", ""}, Tone::bad);
     }
   }
   fmt::print("\n{}", table.text());

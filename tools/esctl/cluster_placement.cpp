@@ -23,10 +23,11 @@ namespace {
 Result<GroupPlacement> look_up_placement(const Options& options, std::int32_t group) {
   const auto report = report_cluster(options.addresses(), options.deadline());
   if (!report) return std::unexpected(report.error());
-  if (std::cmp_greater_equal(group, placed_groups(*report)))
+  const std::vector<GroupPlacement> all = placements_of(*report);
+  if (std::cmp_greater_equal(group, all.size()))
     return fail(Errc::not_found,
                 fmt::format("there is no Raft group {}. To see all, run esctl cluster placement", group));
-  return placement_of(*report, static_cast<std::size_t>(group));
+  return all[static_cast<std::size_t>(group)];
 }
 
 // Returns the nodes for the request, in which an empty list selects all.
@@ -83,8 +84,9 @@ Result<std::int32_t> request_split(const Options& options, const SplitOptions& s
   auto client = connect_controller(options.addresses(), options.deadline());
   if (!client) return std::unexpected(client.error());
   const std::vector<wire::String> topics(split.topics.begin(), split.topics.end());
-  const wire::SplitRaftGroupRequest request{
-      .parent = split.group, .child = static_cast<std::int32_t>(placed_groups(*report)), .topics = topics};
+  const wire::SplitRaftGroupRequest request{.parent = split.group,
+                                            .child = static_cast<std::int32_t>(placements_of(*report).size()),
+                                            .topics = topics};
   // The controller learns from reports that the replicas are in sync, so it lags after a move or an election.
   constexpr int kSplitAttempts = 20;
   for (int attempt = 1;; ++attempt, std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
@@ -127,10 +129,9 @@ Status cluster_placement(const Options& options) {
                {"SIZE", right},
                {"STATE", left}});
   Json groups = Json::array();
-  for (std::size_t group = 0; group < placed_groups(*report); ++group) {
-    const GroupPlacement each = placement_of(*report, group);
+  for (const GroupPlacement& each : placements_of(*report)) {
     groups.push(placement_json(each));
-    table.add({std::to_string(group), each.on_all_nodes ? "all" : ids_text(each.nodes),
+    table.add({std::to_string(each.group), each.on_all_nodes ? "all" : ids_text(each.nodes),
                each.leader < 0 ? "none" : std::to_string(each.leader),
                each.partitions < 0 ? "" : std::to_string(each.partitions), size_text(each.bytes),
                progress_text(each)},

@@ -74,6 +74,7 @@ struct TopicAlterOptions {
   std::int32_t partitions = 0;       // the new partition count, or 0 to keep it
   std::vector<std::string> set;      // KEY=VALUE
   std::vector<std::string> removed;  // keys
+  bool confirmed = false;            // do not ask before reducing the number of replicas
   bool validate_only = false;
 };
 

@@ -8,6 +8,7 @@
 #include "canary.h"
 #include "context_store.h"
 #include "json.h"
+#include "node_status.h"
 #include "table.h"
 
 namespace esc::esctl {
@@ -128,6 +129,15 @@ std::string bootstrap_of(const LocalCluster& cluster) {
   return fmt::format("{}", fmt::join(cluster.kafka_addresses(), ","));
 }
 
+// Without a replication factor, a further node would only copy all partitions.
+Status ensure_replication_factor(const Options& options) {
+  const auto report = report_cluster(options.addresses(), options.deadline());
+  if (!report) return std::unexpected(report.error());
+  const wire::NodeStatusResponse* const controller = report->controller_status();
+  if (controller != nullptr && controller->replication_factor != 0) return {};
+  return set_settings(options, {.settings = {"default.replication.factor=3"}});
+}
+
 }  // namespace
 
 Result<LocalCluster> open_local_cluster(const std::string& directory) {
@@ -202,6 +212,32 @@ Result<ExitCode> dev_up(const Options& options, const DevOptions& dev) {
     fmt::print("Other commands use context {} ({}). To reach this cluster, pass --bootstrap.\n",
                context->name, shown(context->bootstrap));
   return kExitOk;
+}
+
+Status dev_add_node(const Options& options, const DevOptions& dev) {
+  const auto before = open_local_cluster(dev.directory);
+  if (!before) return std::unexpected(before.error());
+  if (before->nodes() == 1 || before->nodes() == LocalCluster::kNodesMax) {
+    return fail(Errc::unsupported,
+                "only a development cluster of two to eight nodes can grow. Create one in another "
+                "directory with esctl dev up --dir DIRECTORY");
+  }
+  if (before->running() == 0)
+    return fail(Errc::closed, "no node is running; start the cluster with esctl dev up");
+  LocalClusterSettings settings = before->settings();
+  const std::uint32_t node = ++settings.nodes;
+  ++settings.added;
+  Options local = options;
+  local.bootstrap = bootstrap_of(*before);
+  if (Status status = before->check_ports(node); !status) return status;
+  if (Status status = ensure_replication_factor(local); !status) return status;
+  const auto cluster = LocalCluster::configure(before->directory(), settings);
+  if (!cluster) return std::unexpected(cluster.error());
+  if (Status status = cluster->start(node); !status) return status;
+  return node_add(local, {.id = static_cast<std::int32_t>(node),
+                          .peer = fmt::format("127.0.0.1:{}", cluster->peer_port(node)),
+                          .kafka = cluster->kafka_address(node),
+                          .rack = {}});
 }
 
 Result<ExitCode> dev_down(const Options& options, const DevOptions& dev) {

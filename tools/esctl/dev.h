@@ -1,4 +1,5 @@
-// The commands `dev up`, `dev down` and `dev status`, which manage a local development cluster.
+// The commands `dev up`, `dev add-node`, `dev down` and `dev status`, which manage a local development
+// cluster.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +25,7 @@ struct DevOptions {
 };
 
 [[nodiscard]] Result<ExitCode> dev_up(const Options& options, const DevOptions& dev);
+[[nodiscard]] Status dev_add_node(const Options& options, const DevOptions& dev);
 [[nodiscard]] Result<ExitCode> dev_down(const Options& options, const DevOptions& dev);
 // Returns the exit code for a healthy, degraded or unhealthy cluster (see ExitCode).
 [[nodiscard]] Result<ExitCode> dev_status(const Options& options, const DevOptions& dev);

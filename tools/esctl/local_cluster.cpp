@@ -73,12 +73,13 @@ Result<LocalCluster> LocalCluster::open(const std::string& directory) {
   LocalClusterSettings settings;
   for (std::string key, value; file >> key && std::getline(file >> std::ws, value);) {
     if (key == "nodes") settings.nodes = static_cast<std::uint32_t>(std::strtoul(value.c_str(), nullptr, 10));
+    if (key == "added") settings.added = static_cast<std::uint32_t>(std::strtoul(value.c_str(), nullptr, 10));
     if (key == "kafka_port")
       settings.kafka_port = static_cast<std::uint16_t>(std::strtoul(value.c_str(), nullptr, 10));
     if (key == "profile") settings.profile = value;
     if (key == "set") settings.sets.push_back(value);
   }
-  if (settings.nodes < 1 || settings.nodes > 9 || settings.kafka_port == 0) {
+  if (settings.nodes <= settings.added || settings.nodes > kNodesMax || settings.kafka_port == 0) {
     return fail(
         Errc::corruption,
         fmt::format("cannot parse {}/cluster. Remove the directory and run esctl dev up again", directory));
@@ -119,6 +120,7 @@ Status LocalCluster::write_files() const {
   }
   std::string text = fmt::format("nodes {}\nkafka_port {}\nprofile {}\n", settings_.nodes,
                                  settings_.kafka_port, settings_.profile);
+  if (settings_.added > 0) text += fmt::format("added {}\n", settings_.added);
   for (const std::string& set : settings_.sets) text += fmt::format("set {}\n", set);
   return write_file(directory_ + "/cluster", text);
 }
@@ -140,9 +142,9 @@ std::string LocalCluster::node_config(std::uint32_t node) const {
   text += fmt::format("[admin]\nlisten = \"127.0.0.1:{}\"\n\n", admin_port(node));
   if (nodes() == 1) return text + fmt::format("[kafka]\nlisten = \"{}\"\n", kafka_address(1));
   if (scales_out()) text += "[topics]\ndefault_replication_factor = 3\n\n";
-  text += fmt::format("[cluster]\nid = \"dev\"\nsecret_file = {}\nnodes = [\n",
-                      toml_quoted(directory_ + "/secret"));
-  for (std::uint32_t other = 1; other <= nodes(); ++other) {
+  text += fmt::format("[cluster]\nid = \"dev\"\nsecret_file = {}\n{}nodes = [\n",
+                      toml_quoted(directory_ + "/secret"), node > first_nodes() ? "join = true\n" : "");
+  for (std::uint32_t other = 1; other <= std::max(node, first_nodes()); ++other) {
     text += fmt::format("  {{ id = {}, peer = \"127.0.0.1:{}\", kafka = \"{}\" }},\n", other,
                         peer_port(other), kafka_address(other));
   }

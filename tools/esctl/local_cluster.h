@@ -20,6 +20,7 @@ namespace esc::esctl {
 
 struct LocalClusterSettings {
   std::uint32_t nodes = 3;
+  std::uint32_t added = 0;          // the last of the nodes, which joined the running cluster
   std::uint16_t kafka_port = 9092;  // node 1's port; the other nodes use the following ports
   std::string profile = "laptop";
   std::vector<std::string> sets;  // KEY=VALUE for escd --set
@@ -27,10 +28,12 @@ struct LocalClusterSettings {
 
 class LocalCluster {
  public:
+  static constexpr std::uint32_t kNodesMax = 9;
+
   // Fails with Errc::not_found if the directory contains no cluster.
   [[nodiscard]] static Result<LocalCluster> open(const std::string& directory);
-  // Creates the directory or rewrites its configuration. All nodes must be stopped. The number of nodes in an
-  // existing directory cannot change.
+  // Creates the directory or rewrites its configuration. All nodes must be stopped, unless the only change
+  // is an added node.
   [[nodiscard]] static Result<LocalCluster> configure(const std::string& directory,
                                                       const LocalClusterSettings& settings);
   // Returns $XDG_STATE_HOME/esc-dev, or ~/.local/state/esc-dev if the variable is unset.
@@ -40,9 +43,9 @@ class LocalCluster {
   [[nodiscard]] const LocalClusterSettings& settings() const { return settings_; }
   [[nodiscard]] std::uint32_t nodes() const { return settings_.nodes; }  // numbered from 1
   // Returns the number of Raft groups in the configuration files. The running cluster may have another.
-  [[nodiscard]] std::uint32_t default_raft_groups() const { return scales_out() ? 3 : settings_.nodes; }
-  // Returns true if the cluster has a replication factor. Otherwise every node has every partition.
-  [[nodiscard]] bool scales_out() const { return settings_.nodes > 5; }
+  [[nodiscard]] std::uint32_t default_raft_groups() const { return scales_out() ? 3 : first_nodes(); }
+  // Returns true if the configuration files have a replication factor.
+  [[nodiscard]] bool scales_out() const { return first_nodes() > 5; }
   [[nodiscard]] std::uint16_t kafka_port(std::uint32_t node) const;
   [[nodiscard]] std::uint16_t peer_port(std::uint32_t node) const;
   // Returns the HTTP port. With the default Kafka port 9092, node 1 uses 9644.
@@ -76,6 +79,7 @@ class LocalCluster {
   [[nodiscard]] Status remove() const;
 
  private:
+  [[nodiscard]] std::uint32_t first_nodes() const { return settings_.nodes - settings_.added; }
   [[nodiscard]] Status check_event_ports(std::uint32_t node) const;
   [[nodiscard]] Status check_admin_port(std::uint32_t node) const;
   LocalCluster(std::string directory, LocalClusterSettings settings)

@@ -41,7 +41,7 @@ void add_dev(CLI::App& root, const Options& options, Command& chosen) {
   common(up);
   up->add_option("-n,--nodes", dev->nodes,
                  "Number of nodes of a new cluster (default 3); more than 5 get the replication factor 3")
-      ->check(CLI::Range(1U, 9U));
+      ->check(CLI::Range(1U, LocalCluster::kNodesMax));
   up->add_option("--kafka-port", dev->kafka_port,
                  "Kafka port of node 1 (default 9092); the other nodes use the next ports, and peer ports "
                  "are offset by 10000")
@@ -55,6 +55,12 @@ void add_dev(CLI::App& root, const Options& options, Command& chosen) {
       "\n"
       "The command does not restart running nodes. Omitted options keep their values from the previous run.");
   up->callback([&options, &chosen, dev] { chosen = [&options, dev] { return dev_up(options, *dev); }; });
+  auto* add = app->add_subcommand("add-node", "Start one more node and add it to the running cluster.");
+  common(add);
+  add->footer(
+      "\nA cluster without a replication factor gets the factor 3. To follow the moves, run esctl balance.");
+  add->callback(
+      [&options, &chosen, dev] { chosen = [&options, dev] { return plain(dev_add_node(options, *dev)); }; });
   auto* down =
       app->add_subcommand("down", "Stop the nodes with SIGTERM, followed by SIGKILL after --timeout.");
   common(down);

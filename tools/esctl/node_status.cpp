@@ -44,12 +44,8 @@ GroupReport group_report(const wire::NodeStatusResponse::Group& group) {
                      .started = group.has_started(),
                      .absent = group.absent,
                      .placed_nodes = {group.placed_nodes.begin(), group.placed_nodes.end()},
-                     .former_nodes = {group.former_nodes.begin(), group.former_nodes.end()},
                      .stored_bytes = group.stored_bytes,
-                     .topic_partitions = group.topic_partitions,
-                     .split_from = group.split_from,
-                     .move_reason = std::string(group.move_reason),
-                     .move_ms = group.move_ms};
+                     .topic_partitions = group.topic_partitions};
   for (const auto& peer : group.peers)
     report.peers.push_back({peer.node_id, peer.state, peer.match_index, peer.last_contact_ms, peer.behind_ms,
                             peer.position_known()});

@@ -43,12 +43,8 @@ struct GroupReport {
   bool started = false;  // one that is added after bootstrap starts when all nodes have opened it
   bool absent = false;   // the Raft group has moved, and this node has no replica
   std::vector<std::int32_t> placed_nodes;  // empty selects all nodes
-  std::vector<std::int32_t> former_nodes;  // empty unless the Raft group is moving
   std::int64_t stored_bytes = -1;
   std::int32_t topic_partitions = -1;
-  std::int32_t split_from = -1;  // the parent during a split
-  std::string move_reason;
-  std::int64_t move_ms = -1;
 
   [[nodiscard]] bool is_placed_on(std::int32_t node) const {
     return placed_nodes.empty() || std::ranges::count(placed_nodes, node) > 0;

@@ -1,5 +1,6 @@
 // topic create, topic alter, topic delete.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -51,22 +52,33 @@ void print_created(const Options& options, const TopicCreateOptions& topic, std:
   }
 }
 
-Status alter_settings(const Options& options, const TopicAlterOptions& topic) {
+// Sets `topic.confirmed` if the user agrees to fewer replicas.
+Status alter_settings(const Options& options, TopicAlterOptions& topic, bool validate_only) {
   using Request = wire::IncrementalAlterConfigsRequest;
   constexpr std::int8_t kTopic = 2;
   constexpr std::int8_t kDelete = 1;
   std::vector<Request::Resource::Config> configs;
   for (const Config& config : parse_configs(topic.set)) configs.push_back({config.name, 0, config.value});
   for (const std::string& key : topic.removed) configs.push_back({key, kDelete, std::nullopt});
+  // Earlier releases reject the key, so only a change of the replication factor sends it.
+  const bool changes_factor =
+      std::ranges::any_of(configs, [](const auto& config) { return config.name == "replication.factor"; });
+  if (changes_factor && topic.confirmed) configs.push_back({"reduce.replicas", 0, "true"});
   auto client = connect_controller(options.addresses(), options.deadline());
   if (!client) return std::unexpected(client.error());
   const Request::Resource wanted{.resource_type = kTopic, .resource_name = topic.name, .configs = configs};
-  const Request request{.resources = {&wanted, 1}, .validate_only = topic.validate_only};
+  const Request request{.resources = {&wanted, 1}, .validate_only = validate_only};
   const auto reply = client->call<wire::IncrementalAlterConfigsResponse>(request);
   if (!reply) return std::unexpected(reply.error());
   if (reply->message.responses.size() != 1)
     return fail(Errc::corruption, "the response does not include the topic");
   const auto& answer = reply->message.responses.front();
+  if (answer.error_code == wire::ErrorCode::policy_violation && changes_factor && !topic.confirmed &&
+      ::isatty(STDIN_FILENO) != 0) {
+    topic.confirmed = confirm_at_terminal(fmt::format("Delete replicas of topic {}?", topic.name));
+    return topic.confirmed ? alter_settings(options, topic, validate_only)
+                           : fail(Errc::busy, "nothing was changed");
+  }
   if (answer.error_code != wire::ErrorCode::none) {
     return std::unexpected(server_error(fmt::format("cannot change topic {}", topic.name), answer.error_code,
                                         answer.error_message.value_or("")));
@@ -171,20 +183,20 @@ Status topic_create(const Options& options, const TopicCreateOptions& asked) {
   return {};
 }
 
-Status topic_alter(const Options& options, const TopicAlterOptions& topic) {
+Status topic_alter(const Options& options, const TopicAlterOptions& asked) {
+  TopicAlterOptions topic = asked;
   const bool changes_settings = !topic.set.empty() || !topic.removed.empty();
   if (!changes_settings && topic.partitions == 0)
-    return fail(Errc::invalid_argument, "nothing to change: specify --partitions, --set or --default");
+    return fail(Errc::invalid_argument,
+                "nothing to change: specify --partitions, --replicas, --set or --default");
   if (topic.partitions > 0 && changes_settings) {  // partitions cannot be removed if a setting then fails
-    TopicAlterOptions trial = topic;
-    trial.validate_only = true;
-    if (Status status = alter_settings(options, trial); !status) return status;
+    if (Status status = alter_settings(options, topic, /*validate_only=*/true); !status) return status;
   }
   if (topic.partitions > 0) {
     if (Status status = add_partitions(options, topic); !status) return status;
   }
   if (changes_settings) {
-    if (Status status = alter_settings(options, topic); !status) return status;
+    if (Status status = alter_settings(options, topic, topic.validate_only); !status) return status;
   }
   if (options.output == Output::json) {
     Json json = Json::object();

@@ -38,7 +38,8 @@ void add_topic_create(CLI::App& parent, const Options& options, Command& chosen)
 }
 
 void add_topic_alter(CLI::App& parent, const Options& options, Command& chosen) {
-  auto* app = parent.add_subcommand("alter", "Change the settings of a topic, or add partitions.");
+  auto* app =
+      parent.add_subcommand("alter", "Change the settings or the replicas of a topic, or add partitions.");
   auto topic = std::make_shared<TopicAlterOptions>();
   app->add_option("NAME", topic->name, "Topic name")->required();
   app->add_option("-p,--partitions", topic->partitions,
@@ -51,10 +52,17 @@ void add_topic_alter(CLI::App& parent, const Options& options, Command& chosen) 
   app->add_option("-d,--default", topic->removed, "Topic setting to reset to its default; may be repeated")
       ->type_name("KEY")
       ->allow_extra_args(false);
+  app->add_option_function<int>(
+         "-r,--replicas",
+         [topic](int replicas) { topic->set.push_back("replication.factor=" + std::to_string(replicas)); },
+         "Give the topic its own replication factor; --default replication.factor removes it")
+      ->check(CLI::IsMember({3, 5}));
+  app->add_flag("-y,--yes", topic->confirmed, "Reduce the number of replicas without asking");
   app->add_flag("--validate-only", topic->validate_only, "Validate the request without changing the topic");
   app->footer(
       "\nEXAMPLES\n  esctl topic alter orders --set retention.ms=1h --default max.message.bytes\n"
-      "  esctl topic alter orders --partitions 16");
+      "  esctl topic alter orders --partitions 16\n"
+      "  esctl topic alter orders --replicas 5");
   app->callback([&options, &chosen, topic] {
     for (std::string& config : topic->set) config = server_setting(config);
     chosen = [&options, topic] { return plain(topic_alter(options, *topic)); };

@@ -15,6 +15,7 @@
 #include "esc/wire/api/describe_log_dirs.h"
 #include "esc/wire/api/list_offsets.h"
 #include "esc/wire/api/metadata.h"
+#include "esc/wire/api/node_status.h"
 #include "json.h"
 #include "offsets_client.h"
 #include "outcome.h"
@@ -62,10 +63,13 @@ class SizeLookup {
   explicit SizeLookup(Client& client) {
     const auto cluster = client.call<wire::DescribeClusterResponse>(client::authorized_operations_request());
     if (!cluster || !client::may_describe_cluster(cluster->message)) return;
+    sees_cluster_ = true;
     add_sizes(client);
     for (const auto& broker : cluster->message.brokers)
       unasked_.push_back(client::address_text(broker.host, broker.port));
   }
+
+  [[nodiscard]] bool sees_cluster() const { return sees_cluster_; }
 
   // Asks further nodes while a partition of these topics is missing.
   const Sizes& of(std::span<const Topic> topics) {
@@ -87,6 +91,7 @@ class SizeLookup {
   }
 
   Sizes sizes_;
+  bool sees_cluster_ = false;
   std::vector<std::string> unasked_;
 };
 
@@ -118,12 +123,22 @@ Result<Reply<wire::DescribeConfigsResponse>> fetch_configs(Session& session, con
   return (*client)->call<wire::DescribeConfigsResponse>(wire::DescribeConfigsRequest{.resources = resources});
 }
 
+// The response is empty if the request fails, because the description is useful without the Raft groups.
+Reply<wire::NodeStatusResponse> fetch_placements(Session& session, const std::vector<std::string>& names) {
+  const std::vector<wire::String> topics(names.begin(), names.end());
+  const auto client = session.any();
+  if (!client) return {};
+  auto reply = (*client)->call<wire::NodeStatusResponse>(wire::NodeStatusRequest{.placed_topics = topics});
+  return reply ? std::move(*reply) : Reply<wire::NodeStatusResponse>();
+}
+
 struct Description {
   const Topic& topic;
   const Offsets& earliest;
   const Offsets& latest;
   std::span<const wire::DescribeConfigsResponse::Config> configs;
   const Sizes& sizes;
+  wire::NodeStatusResponse::TopicPlacement placement;
 };
 
 const char* source_name(std::int8_t source) {
@@ -146,6 +161,7 @@ Json describe_json(const Description& description) {
         .set("offline", json_numbers(partition.offline_replicas));
     item.set("earliest_offset", description.earliest[i]).set("latest_offset", description.latest[i]);
     item.set("bytes", size_json(size_of(description.sizes, description.topic, partition.partition_index)));
+    item.set("raft_group", json_or_null(description.placement.raft_group_of(partition.partition_index)));
     partitions.push(std::move(item));
   }
   Json configs = Json::array();
@@ -157,6 +173,8 @@ Json describe_json(const Description& description) {
   }
   Json json = Json::object();
   json.set("topic", description.topic.name.value_or("")).set("id", uuid_text(description.topic.topic_id));
+  const std::int32_t own_factor = description.placement.own_factor;
+  json.set("own_replication_factor", own_factor == 0 ? Json() : Json(own_factor));
   json.set("partitions", std::move(partitions)).set("configs", std::move(configs));
   return json;
 }
@@ -176,16 +194,19 @@ std::string describe_text(const Description& description) {
                     {"EARLIEST", right},
                     {"LATEST", right},
                     {"OFFSETS", right, true},
-                    {"SIZE", right}});
+                    {"SIZE", right},
+                    {"RAFT GROUP", right, true}});
   for (std::size_t i = 0; i < description.topic.partitions.size(); ++i) {
     const auto& partition = description.topic.partitions[i];
     const std::int64_t first = description.earliest[i];
     const std::int64_t end = description.latest[i];
+    const std::int32_t raft_group = description.placement.raft_group_of(partition.partition_index);
     partitions.add({std::to_string(partition.partition_index), std::to_string(partition.leader_id),
                     std::to_string(partition.leader_epoch), node_list(partition.replica_nodes),
                     node_list(partition.isr_nodes), node_list(partition.offline_replicas), offset_text(first),
                     offset_text(end), first < 0 || end < 0 ? "?" : std::to_string(end - first),
-                    size_text(size_of(description.sizes, description.topic, partition.partition_index))},
+                    size_text(size_of(description.sizes, description.topic, partition.partition_index)),
+                    raft_group < 0 ? "" : std::to_string(raft_group)},
                    partition.leader_id < 0 ? Tone::bad : Tone::plain);
   }
   Table configs({{"CONFIG", left}, {"VALUE", left}, {"SOURCE", left}});
@@ -193,8 +214,12 @@ std::string describe_text(const Description& description) {
     configs.add({std::string(config.name), std::string(config.value.value_or("(none)")),
                  source_name(config.config_source)});
   }
-  std::string text = fmt::format("Topic {}\nId    {}\n\n{}", description.topic.name.value_or(""),
-                                 uuid_text(description.topic.topic_id), partitions.text());
+  std::string text = fmt::format("Topic {}\nId    {}\n", description.topic.name.value_or(""),
+                                 uuid_text(description.topic.topic_id));
+  if (description.placement.own_factor != 0)
+    text +=
+        fmt::format("The topic has its own replication factor of {}.\n", description.placement.own_factor);
+  text += "\n" + partitions.text();
   if (!configs.empty()) text += "\n" + configs.text();
   return text;
 }
@@ -210,6 +235,8 @@ Status describe_topics(Session& session, const std::vector<std::string>& names, 
   const TopicMaps leaders = leaders_in(metadata->message);
   const auto configs = fetch_configs(session, leaders);
   if (!configs) return std::unexpected(configs.error());
+  const auto placements =
+      lookup.sees_cluster() ? fetch_placements(session, names) : Reply<wire::NodeStatusResponse>();
   const TopicOffsets firsts = offsets_at(session, leaders, wire::kEarliestTimestamp);
   const TopicOffsets ends = offsets_at(session, leaders, wire::kLatestTimestamp);
   for (const Topic& topic : metadata->message.topics) {
@@ -222,8 +249,12 @@ Status describe_topics(Session& session, const std::vector<std::string>& names, 
     }
     const Offsets earliest = offsets_of_topic(firsts, topic);
     const Offsets latest = offsets_of_topic(ends, topic);
-    Description description{
-        .topic = topic, .earliest = earliest, .latest = latest, .configs = {}, .sizes = sizes};
+    Description description{.topic = topic,
+                            .earliest = earliest,
+                            .latest = latest,
+                            .configs = {},
+                            .sizes = sizes,
+                            .placement = placements.message.placement_of(name)};
     for (const auto& result : configs->message.results) {
       if (result.resource_name == name) description.configs = result.configs;
     }

@@ -1,6 +1,7 @@
 #include "status_sections.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "../core/access.h"
@@ -11,6 +12,7 @@
 #include "../requests/respond.h"
 #include "esc/base/setting_aliases.h"
 #include "esc/broker/process_inspector.h"
+#include "esc/catalog/replication_factor.h"
 #include "shown_settings.h"
 
 namespace esc::broker {
@@ -140,6 +142,23 @@ std::vector<wire::NodeStatusResponse::Setting> list_settings(const std::vector<S
   return listed;
 }
 
+// The result points into `raft_groups`.
+std::vector<wire::NodeStatusResponse::TopicPlacement> list_placements(
+    const catalog::Catalog& catalog, const std::set<std::string>& names, const Access& access,
+    std::deque<std::vector<std::int32_t>>& raft_groups) {
+  std::vector<wire::NodeStatusResponse::TopicPlacement> listed;
+  for (const std::string& name : names) {
+    const catalog::Topic* const topic = catalog.find(name);
+    if (topic == nullptr || !access.allows(auth::Operation::describe, auth::ResourceType::topic, name))
+      continue;
+    std::vector<std::int32_t>& ids = raft_groups.emplace_back();
+    for (const catalog::PartitionAssignment& partition : topic->partitions)
+      ids.push_back(static_cast<std::int32_t>(partition.group.value()));
+    listed.push_back({name, static_cast<std::int32_t>(catalog::own_factor(topic->overrides)), ids});
+  }
+  return listed;
+}
+
 }  // namespace
 
 void collect_sections(Broker& broker, Request& request, const SharedSections& sections,
@@ -182,6 +201,11 @@ void respond_with_sections(Broker& broker, Request& request, wire::NodeStatusRes
       markers.push_back({topic, count});
   }
   response.abort_markers = markers;
+
+  std::deque<std::vector<std::int32_t>> raft_groups;
+  const auto placements =
+      list_placements(context.cluster().catalog(), sections.placed_topics, access, raft_groups);
+  response.topic_placements = placements;
 
   std::vector<wire::NodeStatusResponse::Document> documents;
   for (const auto& [bit, text] : sections.documents) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "../requests/client_history.h"
@@ -17,7 +18,9 @@ namespace esc::broker {
 // The data that comes from other threads.
 struct StatusSections {
   explicit StatusSections(const wire::NodeStatusRequest& request)
-      : requested(request.sections), slow(request.slow_query) {}
+      : requested(request.sections),
+        placed_topics(request.placed_topics.begin(), request.placed_topics.end()),
+        slow(request.slow_query) {}
 
   std::int32_t requested;
   std::int32_t collected = 0;
@@ -25,6 +28,7 @@ struct StatusSections {
   std::map<std::string, std::int64_t> abort_markers{};  // by topic
   std::map<std::int32_t, std::string> documents{};      // by section
   std::vector<flight::BudgetUse> budgets{};
+  std::set<std::string> placed_topics;
   SlowSection slow;
 };
 using SharedSections = std::shared_ptr<StatusSections>;

@@ -7,12 +7,13 @@ import { renderToStaticMarkup } from 'react-dom/server.edge'
 import { aclCommand, type AclRow } from '../src/access/acl'
 import { Chart } from '../src/charts/Chart'
 import type { History } from '../src/charts/history'
-import type { ClusterState } from '../src/cluster/api'
+import type { Balance, ClusterState } from '../src/cluster/api'
 import { ConnectionContext } from '../src/cluster/context'
 import { MISSING } from '../src/lib/format'
 import type { NodeDetails } from '../src/nodes/api'
 import { ClusterLog } from '../src/nodes/ClusterLog'
 import { Details } from '../src/nodes/DetailsTab'
+import { MovesPanel } from '../src/nodes/Placement'
 import { AttentionList, NextSteps } from '../src/overview/AttentionList'
 import { OverviewPage } from '../src/overview/OverviewPage'
 import type { KafkaRecord } from '../src/records/api'
@@ -24,6 +25,7 @@ import { Table, type Column } from '../src/ui/Table'
 import './browser'
 
 const noop = () => undefined
+const NO_FACTOR: Balance = { replication_factor: null, state: 'off', activity: null, obstacles: [], moves: [] }
 
 function shows(page: ReactNode, ...expected: string[]) {
   const html = renderToStaticMarkup(page)
@@ -106,6 +108,7 @@ test('the overview renders before the history arrives', () => {
   const state: ClusterState = {
     ...{ at: 0, level: 'warn', sentence: 'A disk is nearly full.', trouble: ['node 1 is slow'], notes: [], cluster_id: 'c', node: 1, nodes: [{ ...node, ...machine }] },
     ...{ groups: [], topics: 3, partitions: 3, internal_topics: 1, internal_partitions: 1, load: {}, log: [], kafka: 'a:1', may_change: true },
+    balance: NO_FACTOR,
   }
   const page = (
     <ConnectionContext value={{ state, error: '' }}>
@@ -113,6 +116,15 @@ test('the overview renders before the history arrives', () => {
     </ConnectionContext>
   )
   shows(page, 'A disk is nearly full.', 'Node 1 is slow.', 'Topics</dt><dd>2<', '75%', '2 KiB', '>Up<')
+})
+
+test('the moves panel shows progress, splits and obstacles', () => {
+  equal(renderToStaticMarkup(<MovesPanel balance={NO_FACTOR} />), '')
+  const move = { raft_group: 4, former_nodes: [1, 2, 3], nodes: [1, 2, 7], splitting_from: null, reason: 'repair', bytes: 2048, copied_percent: 40, remaining_ms: 9000 }
+  const split = { ...move, raft_group: 9, former_nodes: [], splitting_from: 5, reason: 'split', copied_percent: null, remaining_ms: null }
+  const balance: Balance = { ...NO_FACTOR, replication_factor: 3, state: 'blocked', obstacles: ['node 3 is down'], moves: [move, split] }
+  shows(<MovesPanel balance={balance} />, 'Blocked', 'Node 3 is down.', 'Nodes 1, 2, 7', 'repair', '40%', '9 s', 'Raft group 5')
+  shows(<MovesPanel balance={{ ...balance, state: null, moves: [] }} />, 'No controller')
 })
 
 test('a node page explains why a list is missing', () => {

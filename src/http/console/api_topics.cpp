@@ -2,9 +2,11 @@
 #include <algorithm>
 #include <cmath>
 
+#include "../auth/monitoring_access.h"
 #include "../handlers.h"
 #include "../services.h"
 #include "esc/async_client/configs.h"
+#include "esc/async_client/placement.h"
 #include "esc/async_client/sizes.h"
 #include "esc/auth/acl.h"
 #include "esc/base/moment.h"
@@ -166,6 +168,10 @@ Task<HandlerResult> topic_page(Call& call) {
   const auto& partitions = metadata->message.topics[0].partitions;
   const auto permissions = co_await permissions_of(call.services);
   const monitor::TopicFigures facts = call.services.shared_services.survey.topic(call.parts[0], *permissions);
+  client::Reply<wire::NodeStatusResponse> status;
+  const bool sees_cluster = co_await may_watch(call);
+  if (sees_cluster) status = co_await async_client::topic_placements(call.kafka, names);
+  const auto placement = status.message.placement_of(call.parts[0]);
   Json list = Json::array();
   for (const auto& partition : partitions) {
     if (!page->has(partition.partition_index)) continue;
@@ -177,12 +183,14 @@ Task<HandlerResult> topic_page(Call& call) {
                     {"in_sync", numbers(partition.isr_nodes)},
                     {"first", size.first},
                     {"end", size.end},
-                    {"bytes", partition_bytes(facts, partition.partition_index)}});
+                    {"bytes", partition_bytes(facts, partition.partition_index)},
+                    {"raft_group", json::or_null(placement.raft_group_of(partition.partition_index))}});
   }
   const Total total = total_of(*sizes, call.parts[0]);
   Json json = {
       {"name", call.parts[0]}, {"total", partitions.size()}, {"events", total.events}, {"end", total.end}};
   json["known"] = total.partitions == partitions.size();
+  json["own_replication_factor"] = json::or_null(placement.own_factor == 0 ? -1 : placement.own_factor);
   json["internal"] = async_client::has_internal_name(call.parts[0]);
   add_facts(json, total, facts);
   json["retention"] = nullptr;

@@ -3,6 +3,8 @@
 #include <string>
 
 #include "../handlers.h"
+#include "../services.h"
+#include "esc/async_client/placement.h"
 #include "esc/async_client/read.h"
 #include "esc/wire/api/describe_topic_partitions.h"
 #include "esc/wire/api/list_partition_reassignments.h"
@@ -80,6 +82,22 @@ Task<Outcome<FoundPartition>> find_partition(Call& call) {
   co_return FoundPartition{std::move(*metadata), partition};
 }
 
+// Adds the reason and the progress of each move, which the Confluent API lacks.
+Task<void> add_progress(Call& call, const std::vector<std::string>& topics, Json& reassignments) {
+  const auto status = co_await async_client::topic_placements(call.kafka, topics);
+  const Json state = co_await call.services.state.newest();
+  for (Json& each : reassignments) {
+    const std::int32_t group = status.message.placement_of(each["topic_name"].get_ref<const std::string&>())
+                                   .raft_group_of(each["partition_id"].get<std::int32_t>());
+    each["raft_group"] = json::or_null(group);
+    const Json& moves = state["balance"]["moves"];
+    const auto move =
+        std::find_if(moves.begin(), moves.end(), [&](const Json& one) { return one["raft_group"] == group; });
+    for (const char* field : {"reason", "copied_percent", "remaining_ms"})
+      each[field] = move == moves.end() ? Json(nullptr) : (*move)[field];
+  }
+}
+
 // Returns the partitions that are moving, of all topics if `topic_name` is empty.
 Task<Outcome<Json>> find_reassignments(Call& call, std::string topic_name) {
   using Response = wire::ListPartitionReassignmentsResponse;
@@ -92,11 +110,14 @@ Task<Outcome<Json>> find_reassignments(Call& call, std::string topic_name) {
   const wire::ErrorCode code = reply->message.error_code;
   if (code == wire::ErrorCode::cluster_authorization_failed) co_return data;
   if (code != wire::ErrorCode::none) co_return std::unexpected(async_client::error_of(code, "the cluster"));
+  std::vector<std::string> topics;
   for (const auto& topic : reply->message.topics) {
     if (!topic_name.empty() && topic.name != topic_name) continue;
+    topics.emplace_back(topic.name);
     for (const auto& partition : topic.partitions)
       data.push_back(reassignment_json(call, topic.name, partition));
   }
+  if (!data.empty()) co_await add_progress(call, topics, data);
   co_return data;
 }
 

@@ -91,6 +91,21 @@ def nine_nodes_bootstrap_and_spread_their_replicas(context):
     check(all(node["replicas"] >= 2 for node in json.loads(out)["nodes"]), out)
 
 
+@test(timeout=300)
+def a_running_cluster_gets_further_nodes_and_keeps_them_after_a_restart(context):
+    dev = Dev(context, 5)
+    dev.dev("add-node", wanted=NOT_FOUND)
+    bootstrap = dev.up("--set", "tuning.wal.segment_bytes=4MiB")["bootstrap"]
+    check_equal(dev.run("-b", bootstrap, "-t", "60", "topic", "create", "orders", "--partitions", "10")[0], OK, "topic create")
+    check_equal([dev.dev("add-node", "--timeout", "60")["node"] for _ in range(2)], [4, 5], "the added nodes")
+    code, out, errors = dev.run("-b", bootstrap, "-t", "60", "-o", "json", "balance", "--wait", timeout=240)
+    check_equal(code, OK, errors)
+    check(all(0 < node["partitions"] < 10 for node in json.loads(out)["nodes"]), out)
+    dev.dev("down")
+    check("esctl dev up" in dev.dev("add-node", wanted=FAILURE), "a stopped cluster cannot grow")
+    check_equal(dev.up()["started"], 5, "the nodes after a restart")
+
+
 @test()
 def one_node_is_a_cluster_too(context):
     dev = Dev(context, 1)

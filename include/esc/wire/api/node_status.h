@@ -47,8 +47,9 @@ struct NodeStatusRequest {
   // responds when the canaries are committed or after a timeout. Release 0.2.0 ignores this field.
   Array<std::int32_t> canary_groups{};
   std::int32_t canary_ms = 0;
-  std::int32_t sections = 0;  // bits of status_section; release 0.3.0 ignores this field
-  SlowQuery slow_query{};     // for kSlowRequests
+  std::int32_t sections = 0;      // bits of status_section; release 0.3.0 ignores this field
+  SlowQuery slow_query{};         // for kSlowRequests
+  Array<String> placed_topics{};  // the topics for NodeStatusResponse::topic_placements
 
   static void describe(auto&, auto&) {}
   static void describe_tagged(auto& field, auto& self) {
@@ -56,6 +57,7 @@ struct NodeStatusRequest {
     field(1, "canary_ms", self.canary_ms, {.since = 0});
     field(2, "sections", self.sections, {.since = 0});
     field(3, "slow_query", self.slow_query, {.since = 0});
+    field(4, "placed_topics", self.placed_topics, {.since = 0});
   }
 };
 
@@ -278,6 +280,25 @@ struct NodeStatusResponse {
     }
   };
 
+  struct TopicPlacement {
+    String topic{};
+    std::int32_t own_factor = 0;        // 0 if the topic has the cluster's replication factor
+    Array<std::int32_t> raft_groups{};  // by partition
+
+    // Returns -1 for an unknown partition.
+    [[nodiscard]] std::int32_t raft_group_of(std::int32_t partition) const {
+      return partition >= 0 && partition < std::ssize(raft_groups)
+                 ? raft_groups[static_cast<std::size_t>(partition)]
+                 : -1;
+    }
+
+    static void describe(auto& field, auto& self) {
+      field("topic", self.topic);
+      field("own_factor", self.own_factor);
+      field("raft_groups", self.raft_groups);
+    }
+  };
+
   // A text for a debug bundle.
   struct Document {
     std::int32_t section = 0;
@@ -352,6 +373,7 @@ struct NodeStatusResponse {
   String balance_state{};
   String balance_activity{};
   Array<String> balance_obstacles{};
+  Array<TopicPlacement> topic_placements{};  // sorted; only existing topics that the client may describe
   // The following fields belong to kSlowRequests.
   ErrorCode slow_error = ErrorCode::none;
   std::int64_t recorded_since_ms = 0;
@@ -360,6 +382,11 @@ struct NodeStatusResponse {
   Array<String> slow_topics{};  // only existing topics that the client may describe
 
   [[nodiscard]] bool has_moved_groups() const { return std::ranges::any_of(groups, &Group::is_moved); }
+  // The result has no partitions if the response omits the topic.
+  [[nodiscard]] TopicPlacement placement_of(String topic) const {
+    const auto found = std::ranges::lower_bound(topic_placements, topic, {}, &TopicPlacement::topic);
+    return found != topic_placements.end() && found->topic == topic ? *found : TopicPlacement();
+  }
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
@@ -417,6 +444,7 @@ struct NodeStatusResponse {
     field(43, "balance_state", self.balance_state, {.since = 0});
     field(44, "balance_activity", self.balance_activity, {.since = 0});
     field(45, "balance_obstacles", self.balance_obstacles, {.since = 0});
+    field(46, "topic_placements", self.topic_placements, {.since = 0});
   }
 };
 

@@ -34,6 +34,28 @@ export interface RaftGroup {
   term: number
   elected_ms: number | null
   voters: number[]
+  nodes: number[] // the nodes that are to have a replica, with the preferred leader first
+  partitions: number | null
+  bytes: number | null
+}
+
+export interface Move {
+  raft_group: number
+  former_nodes: number[] // empty if the Raft group only splits
+  nodes: number[]
+  splitting_from: number | null
+  reason: string
+  bytes: number | null
+  copied_percent: number | null
+  remaining_ms: number | null
+}
+
+export interface Balance {
+  replication_factor: number | null
+  state: 'off' | 'paused' | 'balanced' | 'working' | 'blocked' | null // null without a controller
+  activity: string | null
+  obstacles: string[]
+  moves: Move[]
 }
 
 export type Level = 'ok' | 'warn' | 'bad'
@@ -49,6 +71,7 @@ export interface ClusterState {
   node: number // the node that serves this page
   nodes: NodeState[]
   groups: RaftGroup[]
+  balance: Balance
   topics: number | null
   partitions: number
   internal_topics: number | null

@@ -1,28 +1,18 @@
 import { Chart } from '../charts/Chart'
 import { perNode, useHistory, type History } from '../charts/history'
 import { RangePicker } from '../charts/RangePicker'
-import type { ClusterState, RaftGroup } from '../cluster/api'
+import type { ClusterState } from '../cluster/api'
 import { useConnection } from '../cluster/context'
 import { WithState } from '../cluster/WithState'
 import { SHOW_REQUESTS } from '../latency/selection'
 import { SlowRequests } from '../latency/SlowRequests'
-import { count, duration } from '../lib/format'
 import { Command, CommandMenu } from '../ui/Command'
 import { PageHeader, SectionHeader } from '../ui/Page'
 import { Panel } from '../ui/Panel'
 import { Loaded } from '../ui/States'
-import { Table, type Column } from '../ui/Table'
-import { NodeLink } from './cells'
 import { ClusterLog } from './ClusterLog'
 import { NodeTable } from './NodeTable'
-
-const raftColumns: Column<RaftGroup>[] = [
-  { title: 'Raft group', cell: ({ group }) => group },
-  { title: 'Leader', cell: ({ leader }) => <NodeLink id={leader} /> },
-  { title: 'Voters', cell: ({ voters }) => voters.join(', ') },
-  { title: 'Term', kind: 'numeric', cell: ({ term }) => count(term) },
-  { title: 'Leader for', kind: 'numeric', cell: (group) => duration(group.elected_ms) },
-]
+import { MovesPanel, RaftGroupsPanel } from './Placement'
 
 function NodeCharts({ history }: { history: History }) {
   return (
@@ -44,17 +34,14 @@ function Nodes({ state }: { state: ClusterState }) {
       <Panel>
         <NodeTable nodes={state.nodes} />
       </Panel>
+      <MovesPanel balance={state.balance} />
       <SectionHeader title="Metrics">
         <RangePicker />
       </SectionHeader>
       <Loaded resource={history}>{(value) => <NodeCharts history={value} />}</Loaded>
       <SlowRequests />
-      <div className="grid">
-        <Panel title="Raft groups">
-          <Table label="Raft groups" columns={raftColumns} rows={state.groups} rowKey={({ group }) => group} empty="No node is reachable." />
-        </Panel>
-        <ClusterLog state={state} history={history.value} />
-      </div>
+      <RaftGroupsPanel groups={state.groups} />
+      <ClusterLog state={state} history={history.value} />
     </>
   )
 }
@@ -65,7 +52,7 @@ function MembershipCommands() {
     <CommandMenu label="Add or decommission">
       <p>Add a node with esctl:</p>
       <Command args={['node', 'add', '--id', String(nextId), '--peer', 'HOST:9192', '--kafka', 'HOST:9092']} />
-      <p>A node transfers its leadership before it is removed. The command fails unless a majority of the remaining nodes is up.</p>
+      <p>Decommission a node. With a replication factor, its replicas first move to other nodes:</p>
       <Command args={['node', 'remove', '--id', 'ID']} />
     </CommandMenu>
   )

@@ -18,7 +18,7 @@ export function MetricsTab({ topic }: { topic: string }) {
         {(history) => (
           <div className="grid">
             <Chart prominent title="Record throughput" unit="rate" history={history} series={[{ label: 'produced', values: history.series['events_per_second'] }]} />
-            <Chart prominent title="Topic size" unit="bytes" history={history} series={[{ label: 'per node', values: history.series['bytes'] }]} />
+            <Chart prominent title="Topic size" unit="bytes" history={history} series={[{ label: 'one replica', values: history.series['bytes'] }]} />
           </div>
         )}
       </Loaded>

@@ -33,7 +33,7 @@ export function TopicSummary({ topic }: { topic: Topic }) {
       <Stats>
         <Stat label={topic.compacted ? 'Records, at most' : 'Records'}>{count(topic.known ? topic.records : null)}</Stat>
         <Stat label="Partitions">{count(topic.total)}</Stat>
-        <Stat label="Size per node">{bytes(topic.known ? topic.bytes : null)}</Stat>
+        <Stat label="Size of one replica">{bytes(topic.known ? topic.bytes : null)}</Stat>
         <Stat label="Records/s">{count(topic.events_per_second)}</Stat>
         <Stat label="Growth per day">
           <Growth topic={topic} />

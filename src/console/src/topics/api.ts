@@ -3,7 +3,7 @@ export interface TopicFigures {
   internal: boolean
   records: number
   end: number
-  bytes: number | null // per node; this field and the next two are null until they are measured
+  bytes: number | null // of one replica; this field and the next two are null until they are measured
   events_per_second: number | null
   bytes_per_day: number | null
   growth_partial: boolean // if true, `bytes_per_day` may be only the amount received so far
@@ -30,6 +30,7 @@ export interface PartitionRow {
   leader: number
   replicas: number[]
   in_sync: number[]
+  raft_group: number | null // null if the user may not describe the cluster
   first: number
   end: number
   bytes: number | null
