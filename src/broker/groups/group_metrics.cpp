@@ -110,9 +110,16 @@ void GroupMetrics::RaftGroup::show_lags(CoreContext& context, const ReplicaWatch
                                         const replica::RaftGroup& group) {
   const Nanos now = context.env().clock.now();
   disk_hangs.set(replicas.disk_hangs(group.id()) ? 1 : 0);
+  // The target of a move is behind until its copy ends, which is no reason for an alert.
+  const Placement* const placement = context.cluster().catalog().placement(group.id());
+  const auto lag_of = [&](NodeId member) {
+    const bool arrives =
+        placement != nullptr && placement->moving() && std::ranges::count(placement->former, member) == 0;
+    return arrives ? std::nullopt : replicas.behind(group.id(), member, now);
+  };
   for (const NodeView& node : context.cluster().nodes()) {
     const NodeId member = node.record.node;
-    if (!behind.contains(member) && replicas.behind(group.id(), member, now)) {
+    if (!behind.contains(member) && lag_of(member)) {
       obs::Labels labels = label(group.id());
       labels.emplace_back("member", std::to_string(member.value()));
       behind[member] =
@@ -121,7 +128,7 @@ void GroupMetrics::RaftGroup::show_lags(CoreContext& context, const ReplicaWatch
     }
   }
   for (const auto& [member, gauge] : behind) {
-    const auto lag = replicas.behind(group.id(), member, now);
+    const auto lag = lag_of(member);
     lag ? gauge->set(*lag / kSecond) : gauge->set_unknown();
   }
 }

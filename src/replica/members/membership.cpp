@@ -517,8 +517,11 @@ std::uint32_t Membership::do_work(Nanos now) {
   const bool heard = known_newer_by_ == NodeId(0) && std::ranges::any_of(peers_, &Peer::heard);
   const std::uint32_t work = leave_old_data() + starts_.do_work(now, heard) + notify();
   if (group_.context.failed) return work;
-  const bool waits = state() != State::member || group_.log.core().configuration().voters.empty() ||
-                     (group_.log.core().leader() == NodeId(0) && (majority_lost() || majority_foreign()));
+  // A replica that copies its first snapshot has a leader, but no configuration yet.
+  const raft::Core& core = group_.log.core();
+  const bool waits = state() != State::member ||
+                     (core.leader() == NodeId(0) &&
+                      (core.configuration().voters.empty() || majority_lost() || majority_foreign()));
   // A new node deletes the replicas that are not placed on it.
   if (!waits || !links_->placement().includes(group_.context.options.node)) {
     waiting_since_ = 0;
