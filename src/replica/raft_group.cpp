@@ -296,6 +296,9 @@ bool RaftGroup::obsolete() const {
       placement.includes(core().node())
           ? core().last_index() > Index(0) && parts_->peers->leaderless_for() > kLeftBehindAfter
           : !placement.moving();
+  if (parts_->context.is_injected(InjectedBug::old_report_deletes))
+    return !placement.includes(core().node()) &&
+           std::ranges::count(placement.settled.incarnations, incarnation().value()) == 0;
   return unwanted && is_dispensable(core(), incarnation(), placement.settled);
 }
 

@@ -710,12 +710,17 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
     of_moves<replica::InjectedBug::new_leader_does_not_ask>(
         "new_leader_does_not_ask", "a new leader changes the members without checking its placement", 200,
         "by an outdated placement", move_with_outdated_catalogs),
+    of_moves<replica::InjectedBug::old_report_deletes>(
+        "old_report_deletes", "a node deletes a replica that was added after the last recorded members", 30,
+        "in which it is a voter", move_with_outdated_catalogs),
     of_moves<broker::InjectedBug::catalog_unconfirmed>(
         "catalog_unconfirmed", "a node serves clients before the controller has confirmed its catalog", 40,
         "a catalog from before its start", move_with_outdated_catalogs),
     of_moves<broker::InjectedBug::catalog_command_skipped>(
         "catalog_command_skipped", "a node omits a command when it sends its catalog", 60,
         "a different catalog", move_with_outdated_catalogs),
+    of_splits<replica::InjectedBug::child_term_not_ahead>(
+        "child_term_not_ahead", "the child starts at the term of the split", 200, "a lower leader epoch"),
     of_splits<replica::InjectedBug::appends_after_split>(
         "appends_after_split", "a leader appends to the child's partitions after the split", 60),
     of_splits<replica::InjectedBug::checkpoint_before_child>(
@@ -729,6 +734,9 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
         "confirm_omits_child", "the parent confirms a decision without naming its child", 200),
     of_splits<replica::InjectedBug::join_omits_ancestors>(
         "join_omits_ancestors", "the child registers a branch without naming its ancestors", 200),
+    of_splits<replica::InjectedBug::split_finishes_early>(
+        "split_finishes_early", "a split finishes before the child has registered its open transactions",
+        200),
 });
 
 }  // namespace

@@ -50,8 +50,8 @@ std::string unfinished_move(const std::vector<std::unique_ptr<Host>>& hosts, Raf
 std::string unbalanced(const Scenario& scenario, const std::vector<std::unique_ptr<Host>>& hosts) {
   controller::BalanceStatus status;
   for (const auto& host : hosts) {
-    const controller::Controller* const local = host->shards().front()->broker().controller();
-    if (local != nullptr && local->leading()) status = local->balance_status();
+    if (auto local = host->shards().front()->broker().balance_status(); !local.state.empty())
+      status = std::move(local);
   }
   if (status.state != "balanced")
     return fmt::format("the planner is {}: {} {}", status.state, status.activity, status.obstacles);
@@ -93,6 +93,13 @@ void Host::observe_members(const replica::RaftGroup& group, Seen& seen) {
   const Index since = placement(group.id()).since;
   const Index newest = world_.model.newest_placement(group.id(), since);
   world_.model.replica_open(group.id(), group.incarnation());
+  // Nodes advertise the parent's term for the child's partitions until they know the child's leader.
+  const catalog::Split* const split = shards().front()->broker().context().cluster().catalog().split();
+  const replica::RaftGroup* const parent =
+      split != nullptr && split->child == group.id() ? this->group(split->parent) : nullptr;
+  if (parent != nullptr && core.is_leader() && core.term() < parent->core().term())
+    world_.model.fail(fmt::format("{} leads Raft group {} with a lower leader epoch than its parent's", name_,
+                                  group.id().value()));
   if (!core.is_leader()) return;
   if (seen.led != core.term()) {
     seen.placement_at_election = newest;

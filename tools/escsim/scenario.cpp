@@ -205,9 +205,9 @@ Scenario with_datagram_paths(std::uint64_t seed, std::uint32_t nodes) {
 }
 
 // The faults that damage data or restore a copy expect every Raft group on every node.
-Scenario with_moves(std::uint64_t seed, std::uint32_t nodes) {
+Scenario with_moves(std::uint64_t seed, std::uint32_t nodes, Age base = Age::newest) {
   Prng prng = Prng(seed).fork(74);
-  Scenario s = make_scenario(seed, nodes == 0 ? 5 : nodes, Age::newest);
+  Scenario s = make_scenario(seed, nodes == 0 ? 5 : nodes, base);
   if (s.groups == 1) {
     s.groups = 2;
     s.frame_arena_bytes *= 2;
@@ -242,7 +242,9 @@ Scenario with_splits(std::uint64_t seed, std::uint32_t nodes) {
 // The planner ends with one Raft group per node besides the initial ones.
 Scenario with_planner(std::uint64_t seed, std::uint32_t nodes) {
   Prng prng = Prng(seed).fork(76);
-  Scenario s = with_moves(seed, nodes == 0 ? 9 : nodes);
+  const bool secured = Prng(seed).fork(77).chance(1, 3);
+  Scenario s = with_moves(seed, nodes == 0 ? 9 : nodes, secured ? Age::secured : Age::newest);
+  if (secured && Prng(seed).fork(78).chance(1, 2)) add_transactions(s, seed);
   const std::uint32_t first = s.groups - s.later_groups;
   s.frame_arena_bytes /= s.groups;
   s.later_groups = s.nodes;

@@ -51,6 +51,9 @@ enum class InjectedBug : std::uint8_t {
   branches_not_inherited,   // starts the child without the parent's transaction branches
   confirm_omits_child,      // confirms a decision without naming the child of an unfinished split
   join_omits_ancestors,     // lets the child register a branch without naming its ancestors
+  child_term_not_ahead,     // starts the child at the term of the split
+  split_finishes_early,     // reports that a split may finish as soon as the child has a leader
+  old_report_deletes,       // deletes a replica whose Raft log has newer members than the catalog
 };
 
 }  // namespace esc::replica

@@ -33,6 +33,8 @@ Checkpoint checkpoint_of_child(const Checkpoint& parent, const RaftGroupOptions&
   child.group = options.id;
   child.through = lineage.split_index;
   child.through_term = Term(lineage.split_term.value() + kChildTermsAhead);
+  if (options.replica_injected_bug == InjectedBug::child_term_not_ahead)
+    child.through_term = lineage.split_term;
   for (const SplitEntry::Voter& voter : lineage.split.voters) {
     child.configuration.voters.push_back(voter.node);
     child.configuration.set_incarnation(voter.node, voter.incarnation);

@@ -169,7 +169,8 @@ void Splitter::campaign() {
 }
 
 bool Splitter::origin_settled() const {
-  if (!parts_.context.is_new_child()) return true;
+  if (!parts_.context.is_new_child() || parts_.context.is_injected(InjectedBug::split_finishes_early))
+    return true;
   const raft::Core& core = parts_.log.core();
   const Index born = parts_.context.lineage.born;
   const auto has_data = [&](const raft::Progress& peer) {
