@@ -38,7 +38,7 @@ def release(directory):
     directory.rmdir()
 
 
-def mount_own_disk(parent, gigabytes):
+def mount_own_disk(parent, gigabytes, sparse=False):
     """Path of an ext4 below `parent`.
 
     It is in a file without a name, and mounted for this process and its children only: however they end, its space is free.
@@ -46,13 +46,16 @@ def mount_own_disk(parent, gigabytes):
     if os.geteuid() != 0 or shutil.which("mkfs.ext4") is None:
         raise RuntimeError("needs root and mkfs.ext4")
     free = shutil.disk_usage(parent).free >> 30
-    if free <= gigabytes:
+    if free <= gigabytes and not sparse:
         raise RuntimeError(f"{parent} has {free} GB free, but more than {gigabytes} GB are needed")
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
         raise RuntimeError(f"cannot create a mount namespace: {os.strerror(ctypes.get_errno())}")
     run("mount", "--make-rprivate", "/")
     with tempfile.TemporaryFile(dir=parent, buffering=0) as file:
-        write_whole(file, gigabytes)
+        if sparse:
+            file.truncate(gigabytes << 30)
+        else:
+            write_whole(file, gigabytes)
         image = f"/proc/{os.getpid()}/fd/{file.fileno()}"
         run("mkfs.ext4", "-q", "-F", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=0", image)
         device = run("losetup", "--find", "--show", "--direct-io=on", image)

@@ -122,9 +122,10 @@ class Servers:
     """All nodes of a cluster, or the only one, below one temporary directory. `build` has their escd.
 
     With `tls` clients may also come by TLS, to another port. With a `network` of namespaces each node is in its own.
+    `disks` has a directory for each node.
     """
 
-    def __init__(self, options, build, profile, arguments, tls=False, network=None, arguments_of=lambda _: ()):
+    def __init__(self, options, build, profile, arguments, tls=False, network=None, arguments_of=lambda _: (), disks=None):
         self.options = options
         self.directory = Path(tempfile.mkdtemp(prefix="esc-perf.", dir=options.dir))
         self.administrator = self.load = None  # files that esctl and esc-bench log in by, where rights matter
@@ -140,7 +141,8 @@ class Servers:
         if options.nodes > 1:
             cluster = f"[cluster]\nid = 'perf'\nsecret = 'measured in the open'\nnodes = [{peers}]\n"
         listeners = [self.certificates.listener(self.tls_ports, n + 1) if tls else [] for n in range(options.nodes)]
-        self.nodes = [Server(options, build, profile, self.directory / f"node-{n + 1}", n + 1, hosts[n], ports[2 * n], cluster,
+        homes = disks or [self.directory] * options.nodes
+        self.nodes = [Server(options, build, profile, homes[n] / f"node-{n + 1}", n + 1, hosts[n], ports[2 * n], cluster,
                              [*arguments, *listeners[n], *arguments_of(n + 1)], network.prefixes[n + 1] if network else ())
                       for n in range(options.nodes)]
 
@@ -247,7 +249,8 @@ class Servers:
     def stop(self):
         for node in self.nodes:
             node.stop()
-        shutil.rmtree(self.directory, ignore_errors=True)
+        for directory in (self.directory, *(node.directory for node in self.nodes)):
+            shutil.rmtree(directory, ignore_errors=True)
 
 
 class SlowNode:
