@@ -335,9 +335,10 @@ TEST_F(WithRights, the_status_has_the_raft_groups_only_of_topics_that_the_client
   ASSERT_EQ(create(rule(Permission::allow, Operation::describe, ResourceType::cluster)), ErrorCode::none);
   EXPECT_EQ(status().topic_placements.size(), 0U);
   ASSERT_EQ(create(rule(Permission::allow, Operation::describe, ResourceType::topic)), ErrorCode::none);
+  const RaftGroupId group = world.broker->context().cluster().catalog().find("orders")->partitions[0].group;
   const auto shown = status();
   EXPECT_EQ(shown.topic_placements.size(), 1U);
-  EXPECT_EQ(shown.placement_of("orders").raft_group_of(0), 0);
+  EXPECT_EQ(shown.placement_of("orders").raft_group_of(0), static_cast<std::int32_t>(group.value()));
   EXPECT_EQ(shown.placement_of("orders").raft_group_of(1), -1);
 }
 

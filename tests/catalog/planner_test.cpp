@@ -340,21 +340,18 @@ TEST_F(Planning, a_stalled_move_returns_to_the_node_that_has_the_data) {
 TEST_F(Planning, the_shortest_delay_does_not_cancel_a_move_that_is_about_to_begin) {
   grow_to(6);
   options.balance_delay = kSecond;
-  const NodeId added = add_node();
-  machines[added].receives = false;
-  plan();
-  for (int step = 0; step < 20 && catalog.split() != nullptr; ++step) {
-    advance();
-    plan();
-  }
-  ASSERT_GT(steps_with("(balance)"), 0);
+  const RaftGroupId id(4);
+  Nodes wanted = placed(id);
+  wanted[2] = add_node();
+  machines[wanted[2]].receives = options.balances = false;
+  ASSERT_EQ(submit(MoveReplicas{id, wanted}), Code::none);
   plan();
   advance(2 * kSecond);
   plan();
-  EXPECT_EQ(steps_with("(stalled)"), 0);
+  EXPECT_EQ(steps_with("(stalled"), 0);
   advance(2 * kSecond);
   plan();
-  EXPECT_GT(steps_with("(stalled)"), 0);
+  EXPECT_GT(steps_with("(stalled"), 0);
 }
 
 TEST_F(Planning, a_node_to_which_copies_stall_is_reported_and_avoided_until_it_restarts) {
