@@ -15,6 +15,7 @@
 #include "esc/wire/api/incremental_alter_configs.h"
 #include "json.h"
 #include "outcome.h"
+#include "terminal.h"
 
 namespace esc::esctl {
 
