@@ -1,6 +1,6 @@
 // Shows the nodes of each Raft group, and the moves and splits that are in progress.
 import type { Balance, Move, RaftGroup } from '../cluster/api'
-import { bytes, count, duration } from '../lib/format'
+import { bytes, count, duration, sentence } from '../lib/format'
 import { Panel } from '../ui/Panel'
 import { Badge, Notice, type Tone } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
@@ -13,8 +13,6 @@ const STATES: Record<NonNullable<Balance['state']>, [Tone, string]> = {
   working: ['info', 'Balancing'],
   blocked: ['warn', 'Blocked'],
 }
-
-const sentence = (text: string) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`
 
 const moveColumns: Column<Move>[] = [
   { title: 'Raft group', cell: (move) => move.raft_group },
