@@ -31,7 +31,7 @@ SLOWNESS_LONG = 16
 
 E2E_JOBS = min(2 * JOBS + 1, 8)   # end-to-end tests at a time: they wait five times as long as they compute
 STRESS_ROUNDS = 20
-OLDER = ("operate/", "upgrade/")   # end-to-end tests that need earlier releases; operate builds the package, too
+OLDER = ("operate/", "upgrade/", "upgrade_scale_out/")   # end-to-end tests that need earlier releases; operate builds the package, too
 RULES = ("tools/check_layers.py", "tools/check_format.py", "tools/check_layers_test.py", "tools/check_run_test.py", "tools/changes_test.py",
          "tools/run_test_test.py")
 
