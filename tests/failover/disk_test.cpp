@@ -159,6 +159,20 @@ TEST_P(Failover, a_leader_whose_disk_is_full_hands_over) {
   await_healthy();
 }
 
+TEST_F(FailoverOnce, elect_leaders_repeats_a_transfer_that_has_failed) {
+  start({}, [](const Host&, shard::ShardOptions& options) { options.group.rebalance_after = 0; });
+  Host& preferred = leader();
+  fill_disk(preferred);
+  await_successor(preferred);
+  const Host& interim = leader();
+  const Request election = client().elect_leader(interim, partition(), 5000);
+  cluster().run_for(450 * kMillisecond);
+  ASSERT_EQ(cluster().count_log(interim, "leadership_offered"), 1U);
+  ASSERT_EQ(&leader(), &interim);
+  preferred.files().set_capacity(UINT64_MAX);
+  EXPECT_EQ(client().await(election).outcome, kSuccess);
+}
+
 class FailoverOfFullDisks : public ClusterTest {
  protected:
   void fill_all_disks() {

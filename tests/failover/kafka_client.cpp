@@ -6,6 +6,7 @@
 #include "esc/client/reply.h"
 #include "esc/wire/api/alter_nodes.h"
 #include "esc/wire/api/delete_records.h"
+#include "esc/wire/api/elect_leaders.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/api/metadata.h"
 #include "esc/wire/api/move_replicas.h"
@@ -147,6 +148,16 @@ Request KafkaClient::delete_records(const Host& node, TopicPartition partition, 
   message.timeout_ms = kBrokerTimeoutMs;
   return send<wire::DeleteRecordsResponse>(node, message, 2, [](const auto& reply, Response&) {
     return reply.topics[0].partitions[0].error_code;
+  });
+}
+
+Request KafkaClient::elect_leader(const Host& node, TopicPartition partition, std::int32_t timeout_ms) {
+  const wire::ElectLeadersRequest::Topic topic{.topic = partition.topic, .partitions = {&partition.index, 1}};
+  wire::ElectLeadersRequest message;
+  message.topic_partitions = wire::Array<wire::ElectLeadersRequest::Topic>(&topic, 1);
+  message.timeout_ms = timeout_ms;
+  return send<wire::ElectLeadersResponse>(node, message, 2, [](const auto& reply, Response&) {
+    return reply.replica_election_results[0].partition_result[0].error_code;
   });
 }
 

@@ -74,6 +74,7 @@ class KafkaClient {
   Request create_topic(const Host& node, std::string_view topic, std::int32_t partitions,
                        std::span<const wire::CreateTopicsRequest::Config> configs = {});
   Request delete_records(const Host& node, TopicPartition partition, std::int64_t before);
+  Request elect_leader(const Host& node, TopicPartition partition, std::int32_t timeout_ms);
   Request remove_node(const Host& controller, const Host& removed);
   Request add_node(const Host& controller, const Host& added);
   Request move(const Host& node, RaftGroupId group, const std::vector<std::int32_t>& nodes);

@@ -19,6 +19,9 @@ constexpr std::int8_t kUnclean = 1;
 constexpr std::int32_t kElectTimeoutMsMax = 300'000;
 
 constexpr Nanos kLookAgainAfter = 10 * kMillisecond;
+// A leader tries one transfer per notification, and the notification or the transfer may fail. The interval
+// doubles, because each attempt blocks produce requests for up to an election timeout.
+constexpr Nanos kFirstReminderAfter = 500 * kMillisecond;
 
 // Marks a pending leadership transfer, and becomes the error code if the request times out.
 constexpr wire::ErrorCode kWaits = wire::ErrorCode::preferred_leader_not_available;
@@ -35,6 +38,8 @@ struct ElectState {
   std::span<RaftGroupId> groups;        // the Raft group of each partition
   std::span<wire::ErrorCode> outcomes;  // indexed by Raft group
   Nanos deadline = 0;
+  Nanos notify_at = 0;
+  Nanos notify_interval = kFirstReminderAfter;
 };
 
 // A partition to elect a leader for.
@@ -66,10 +71,6 @@ void handle_elect_leaders(Broker& broker, Request& request) {
   request.state = state;
   request.timer.context = &request;
   request.timer.fire = &look;
-  for (RaftGroupId id(0); id.value() < state->outcomes.size(); ++id) {
-    if (state->outcomes[id.value()] == kWaits)
-      broker.rpc().notify({.group = id}, {.kind = peer::kServiceBalance}, {});
-  }
   look(request.timer);
 }
 
@@ -129,6 +130,15 @@ std::vector<Election> rows_of(const ClusterView& cluster, const wire::ElectLeade
   return rows;
 }
 
+void notify_leaders(Broker& broker, ElectState& state, Nanos now) {
+  for (RaftGroupId id(0); id.value() < state.outcomes.size(); ++id) {
+    if (state.outcomes[id.value()] == kWaits)
+      broker.rpc().notify({.group = id}, {.kind = peer::kServiceBalance}, {});
+  }
+  state.notify_at = now + state.notify_interval;
+  state.notify_interval *= 2;
+}
+
 void look(io::Timer& timer) {
   Request& request = *static_cast<Request*>(timer.context);
   Broker& broker = *request.broker;
@@ -140,6 +150,7 @@ void look(io::Timer& timer) {
       state.outcomes[id] = wire::ErrorCode::none;
   }
   const Nanos now = broker.context().env().clock.now();
+  if (now >= state.notify_at) notify_leaders(broker, state, now);
   const bool waits = std::ranges::find(state.outcomes, kWaits) != state.outcomes.end();
   if (!waits || now >= state.deadline || broker.context().shutting_down() || request.connection == nullptr)
     return respond(broker, request, state);
