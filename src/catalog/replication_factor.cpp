@@ -20,6 +20,11 @@ std::size_t factor_at(const Settings& settings, std::string_view key) {
   return value == nullptr ? 0 : static_cast<std::size_t>(parse_integer(*value).value_or(0));
 }
 
+// A topic's own factor counts only if the cluster has one.
+std::size_t effective_factor(std::size_t of_cluster, std::size_t own) {
+  return of_cluster == 0 || own == 0 ? of_cluster : own;
+}
+
 std::size_t most_placed(const Catalog& catalog, std::size_t nodes, const Topic& topic) {
   std::size_t most = 0;
   for (const PartitionAssignment& partition : topic.partitions)
@@ -51,9 +56,7 @@ std::size_t own_factor(const TopicOverrides& overrides) {
 }
 
 std::size_t topic_factor(const Catalog& catalog, const TopicOverrides& overrides) {
-  const std::size_t of_cluster = replication_factor(catalog);
-  const std::size_t own = own_factor(overrides);
-  return of_cluster == 0 || own == 0 ? of_cluster : own;
+  return effective_factor(replication_factor(catalog), own_factor(overrides));
 }
 
 // The initial Raft groups also store the coordinators.
@@ -61,9 +64,13 @@ std::set<std::size_t> factors_in(const Catalog& catalog, const NodeOptions& opti
   const std::size_t of_cluster = replication_factor(catalog);
   std::set<std::size_t> factors;
   for (const auto& [own, partitions] : catalog.contents(group).by_factor)
-    factors.insert(of_cluster == 0 || own == 0 ? of_cluster : own);
+    factors.insert(effective_factor(of_cluster, own));
   if (factors.empty() || group.value() < options.first_groups()) factors.insert(of_cluster);
   return factors;
+}
+
+std::size_t highest_factor_in(const Catalog& catalog, const NodeOptions& options, RaftGroupId group) {
+  return *factors_in(catalog, options, group).rbegin();
 }
 
 std::size_t staying_count(const Catalog& catalog, const NodeOptions& options) {
@@ -79,7 +86,7 @@ bool is_reserved(const Catalog& catalog, const NodeOptions& options, RaftGroupId
 std::size_t wanted_replicas(const Catalog& catalog, const NodeOptions& options, RaftGroupId group) {
   if (catalog.contents(group).partitions == 0 && is_reserved(catalog, options, group))
     return kReservedReplicas;
-  return std::min(*factors_in(catalog, options, group).rbegin(), staying_count(catalog, options));
+  return std::min(highest_factor_in(catalog, options, group), staying_count(catalog, options));
 }
 
 std::string factor_problem(const Catalog& catalog, const NodeOptions& options, std::size_t factor,

@@ -124,7 +124,7 @@ class HealthEvaluator {
   [[nodiscard]] static bool is_spare(const NodeStatus::Group& leader, std::int32_t node) {
     if (!leader.is_moved() || among(leader.voters, node)) return false;
     const bool is_placed = leader.placed_nodes.empty() || among(leader.placed_nodes, node);
-    return !is_placed || (!leader.former_nodes.empty() && !among(leader.former_nodes, node));
+    return !is_placed || leader.is_newcomer(node);
   }
   // Returns the voters. A single node reports none, but is itself the voter.
   [[nodiscard]] Numbers voters(std::int32_t group) const {

@@ -178,7 +178,7 @@ std::vector<State::RaftGroup> State::groups() const {
                .behind_ms = {}};
       for (const auto& peer : told.peers) {
         // The target of a move shows as the progress of that move, and not as lag.
-        if (!told.former_nodes.empty() && std::ranges::count(told.former_nodes, peer.node_id) == 0) continue;
+        if (told.is_newcomer(peer.node_id)) continue;
         group.behind[peer.node_id] =
             peer.position_known() ? std::max<std::int64_t>(told.last_index - peer.match_index, 0) : -1;
         group.behind_ms[peer.node_id] = peer.behind_ms;

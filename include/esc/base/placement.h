@@ -56,6 +56,10 @@ struct Placement {
   }
 
   [[nodiscard]] bool moving() const { return !former.empty(); }
+  // Returns true if a move is in progress, and the node had no replica before it.
+  [[nodiscard]] bool is_newcomer(NodeId node) const {
+    return moving() && std::ranges::count(former, node) == 0;
+  }
   [[nodiscard]] bool includes(NodeId node) const {
     return nodes.empty() || std::ranges::find(nodes, node) != nodes.end();
   }

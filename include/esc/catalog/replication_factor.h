@@ -38,6 +38,8 @@ inline constexpr std::size_t kFactorMax = 5;
 // Returns the replication factors of all that the Raft group stores, or the cluster's if it is empty.
 [[nodiscard]] std::set<std::size_t> factors_in(const Catalog& catalog, const NodeOptions& options,
                                                RaftGroupId group);
+[[nodiscard]] std::size_t highest_factor_in(const Catalog& catalog, const NodeOptions& options,
+                                            RaftGroupId group);
 
 // Internal topics, such as the canary topic, never leave their Raft groups.
 [[nodiscard]] inline bool is_internal_topic(std::string_view name) {

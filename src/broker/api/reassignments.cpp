@@ -91,7 +91,7 @@ std::map<RaftGroupId, ListedMove> list_moves(const ClusterView& cluster) {
       move.replicas.push_back(to_wire(node));
       if (!placement.includes(node))
         move.removing.push_back(to_wire(node));
-      else if (std::ranges::count(placement.former, node) == 0)
+      else if (placement.is_newcomer(node))
         move.adding.push_back(to_wire(node));
     }
   }

@@ -113,8 +113,7 @@ void GroupMetrics::RaftGroup::show_lags(CoreContext& context, const ReplicaWatch
   // The target of a move is behind until its copy ends, which is no reason for an alert.
   const Placement* const placement = context.cluster().catalog().placement(group.id());
   const auto lag_of = [&](NodeId member) {
-    const bool arrives =
-        placement != nullptr && placement->moving() && std::ranges::count(placement->former, member) == 0;
+    const bool arrives = placement != nullptr && placement->is_newcomer(member);
     return arrives ? std::nullopt : replicas.behind(group.id(), member, now);
   };
   for (const NodeView& node : context.cluster().nodes()) {

@@ -143,6 +143,10 @@ struct NodeStatusResponse {
     }
     // Returns true if some nodes may have no replica, or only a part of it.
     [[nodiscard]] bool is_moved() const { return absent || !placed_nodes.empty() || !former_nodes.empty(); }
+    // See Placement::is_newcomer().
+    [[nodiscard]] bool is_newcomer(std::int32_t node) const {
+      return !former_nodes.empty() && std::ranges::count(former_nodes, node) == 0;
+    }
 
     static void describe(auto& field, auto& self) {
       field("group_id", self.group_id);
