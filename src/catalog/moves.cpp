@@ -132,8 +132,10 @@ std::string addition_problem(const Catalog& catalog, const NodeOptions& options)
   if (nodes < kReplicasMax) return {};
   for (RaftGroupId id(0); id.value() < group_count(catalog, options).groups; ++id) {
     if (!is_on_all_nodes(catalog, id)) continue;
-    return limit + " while Raft group " + std::to_string(id.value()) +
-           " is on all nodes; first set a replication factor with esctl balance --replicas 3";
+    return limit + " while Raft group " + std::to_string(id.value()) + " is on all nodes; " +
+           (replication_factor(catalog) == 0
+                ? "first set a replication factor with esctl balance --replicas 3"
+                : "first run esctl balance --wait");
   }
   return {};
 }

@@ -269,14 +269,14 @@ void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& maste
 
 // --- the later steps of a decommission -------------------------------------------------------------
 
-// The planner drains the Raft groups that are on all nodes too.
+// The planner drains the Raft groups that are on all nodes too. An initial Raft group counts even before it
+// has had a leader, because it cannot bootstrap without the node.
 void NodeAdmin::finish_drain(const catalog::Catalog& master) {
   if (master.draining().empty() || std::exchange(drain_checked_at_, master.applied()) == master.applied())
     return;
   NodeList nodes = catalog::nodes_of(master, host_.options);
-  for (RaftGroupId id(0); id.value() < catalog::group_count(master, host_.options).groups; ++id) {
-    if (catalog::is_on_all_nodes(master, id) && host_.options.groups > id.value() && host_.had_leader(id))
-      return;
+  for (const RaftGroupId id : catalog::groups_in_use(host_.options, host_.had_leader)) {
+    if (catalog::is_on_all_nodes(master, id)) return;
   }
   const auto drained = std::ranges::find_if(nodes.nodes, [&](const NodeRecord& node) {
     return master.is_draining(node.node) && catalog::removal_problem(master, node.node).empty();
