@@ -167,6 +167,7 @@ class Planner::Pass {
     if (!planner_.split_seen_at_ || catalog_.split() != nullptr) planner_.split_seen_at_ = input_.now;
     cluster_.emplace(catalog_, input_.options, input_.reports);
     for (auto& [id, node] : cluster_->nodes()) {
+      if (input_.ignores_racks) node.rack = id;
       if (factor_ != 0 && node.stays && node.report == nullptr &&
           has_lasted(Condition::node_down, id.value()))
         failed_.push_back(&node);
@@ -362,7 +363,7 @@ class Planner::Pass {
       return topic_factor(catalog_, topic.overrides) != factor_;
     };
     return std::ranges::any_of(groups(), [&](const GroupLoad& group) {
-      return factors_in(catalog_, input_.options, group.id).size() > 1 &&
+      return !group.moving() && factors_in(catalog_, input_.options, group.id).size() > 1 &&
              split(group, "its topics have different replication factors",
                    {.topics = topics_in(group, differs)});
     });
@@ -406,7 +407,7 @@ class Planner::Pass {
   bool adjust_counts() {
     for (GroupLoad& group : groups()) {
       if (group.nodes.size() == group.wanted || group.moving()) continue;
-      const std::size_t promised = *factors_in(catalog_, input_.options, group.id).rbegin();
+      const std::size_t promised = highest_factor_in(catalog_, input_.options, group.id);
       if (!input_.options.balances && group.nodes.size() >= std::min(group.wanted, promised)) continue;
       if (sizes_are_outdated()) return true;
       GroupLoad changed = group;
@@ -527,7 +528,7 @@ std::string drain_problem(const Catalog& catalog, const NodeOptions& options, co
   }
   ClusterLoad cluster(catalog, options, reports);
   for (const GroupLoad& group : cluster.groups()) {
-    if (const std::size_t own = *factors_in(catalog, options, group.id).rbegin(); staying <= own) {
+    if (const std::size_t own = highest_factor_in(catalog, options, group.id); staying <= own) {
       return "a topic has the replication factor " + std::to_string(own) +
              ", so the cluster needs that many nodes; first add one, or run esctl topic alter --replicas";
     }

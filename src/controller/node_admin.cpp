@@ -304,7 +304,8 @@ void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
     if (propose(SetNodes{rest}, index)) nobody_counts_ = NodeId(0);
   } else if (now >= next_check_) {
     next_check_ = now + kCheckInterval;
-    if (catalog::moved_groups_omit(master, host_.reports(), leaving->node, leaving_since_))
+    if (catalog::moved_groups_omit(master, host_.reports(), leaving->node, leaving_since_) ||
+        host_.injected_bug == InjectedBug::node_removed_early)
       check_leaving(leaving->node);
   }
 }

@@ -86,9 +86,11 @@ Status quarantine_replica(io::Files& files, const RaftGroupOptions& options, con
 
 Status delete_replica(io::Files& files, const RaftGroupOptions& options,
                       const std::function<bool()>& cancelled) {
-  Status status = mark_absent(files, options.data_directory);
+  const bool marks = options.replica_injected_bug != InjectedBug::replica_deleted_without_mark;
+  Status status = marks ? mark_absent(files, options.data_directory) : Status();
   if (status) status = remove_tree(files, options.wal.directory, cancelled);
   if (status) status = remove_tree(files, options.data_directory, cancelled);
+  if (status && !marks) status = mark_absent(files, options.data_directory);
   // A separate WAL directory has its own parent, which stays if it holds a quarantined WAL.
   if (status) static_cast<void>(files.remove_directory(parent_path(options.wal.directory)));
   return status;

@@ -73,7 +73,8 @@ bool Leadership::stays(NodeId node) const {
 }
 
 bool Leadership::is_outdated() const {
-  return parts_.peers != nullptr && predates(parts_.log.core(), parts_.peers->placement().settled);
+  return parts_.peers != nullptr && predates(parts_.log.core(), parts_.peers->placement().settled) &&
+         !parts_.context.is_injected(InjectedBug::outdated_replica_leads);
 }
 
 void Leadership::set_preferred(NodeId node) {

@@ -395,6 +395,10 @@ bool RaftGroup::origin_settled() const {
   return parts_->splitter.origin_settled();
 }
 
+bool RaftGroup::has_consistent_branches() const {
+  return parts_->derived_state.branches().is_consistent();
+}
+
 // --- reading ---
 
 Partition* RaftGroup::find(PartitionId id) const {

@@ -87,7 +87,8 @@ bool ReplicaMoves::is_reserved(RaftGroupId id) const {
   const broker::CoreContext& context = shard_.broker().context();
   const catalog::Catalog& catalog = context.cluster().catalog();
   return id.value() >= std::max(catalog.groups().groups, context.options().first_groups()) ||
-         (catalog.is_new_child(id) && released_ != id);
+         (catalog.is_new_child(id) && released_ != id &&
+          shard_.options().group.replica_injected_bug != replica::InjectedBug::blank_child_beside_parent);
 }
 
 void ReplicaMoves::begin_file_work(Nanos now) {

@@ -1,5 +1,7 @@
 #include "fixture.h"
 
+#include <gtest/gtest-spi.h>
+
 #include <iostream>
 #include <stdexcept>
 
@@ -25,7 +27,10 @@ void ClusterTest::start(const ClusterOptions& options, Configure configure) {
   client_.reset();
   cluster_.reset();
   cluster_ = std::make_unique<Cluster>(options);
-  cluster_->configure = std::move(configure);
+  cluster_->configure = [this, own = std::move(configure)](const Host& host, shard::ShardOptions& of_core) {
+    inject(of_core);
+    if (own) own(host, of_core);
+  };
   client_ = std::make_unique<KafkaClient>(*cluster_);
   group_ = RaftGroupId(options.groups - 1);
   for (const auto& host : cluster_->nodes()) host->boot();
@@ -55,6 +60,22 @@ void ClusterTest::TearDown() {
     EXPECT_NO_THROW(check_acknowledged_records());
   }
   if (HasFailure()) std::cout << cluster_->log();
+}
+
+void ClusterTest::expect_detection(replica::InjectedBug bug, std::string_view sign,
+                                   const std::function<void()>& script) {
+  injected_bug_ = bug;
+  omit_final_read();
+  testing::TestPartResultArray results;
+  std::string failures;
+  try {
+    const testing::ScopedFakeTestPartResultReporter reporter(&results);
+    script();
+  } catch (const std::runtime_error& error) {
+    failures = error.what();
+  }
+  for (int i = 0; i < results.size(); ++i) failures += results.GetTestPartResult(i).message();
+  EXPECT_NE(failures.find(sign), std::string::npos) << failures;
 }
 
 const Host* ClusterTest::leader_of(TopicPartition wanted) const {

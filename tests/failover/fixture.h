@@ -63,6 +63,12 @@ class ClusterTest : public testing::Test {
   // For a test whose Raft group cannot serve at its end.
   void omit_final_read() { final_read_ = false; }
 
+  // Runs a test's script with the bug in every node. The model or the script must report a failure that
+  // contains `sign`.
+  void expect_detection(replica::InjectedBug bug, std::string_view sign, const std::function<void()>& script);
+  // Applies the bug of expect_detection(), if any. start() does this for its own cluster.
+  void inject(shard::ShardOptions& options) const { escsim::switch_on(options, injected_bug_); }
+
   void check_acknowledged_records();
 
  private:
@@ -76,6 +82,7 @@ class ClusterTest : public testing::Test {
   TopicPartition partition_;
   Term first_term_;
   bool final_read_ = true;
+  replica::InjectedBug injected_bug_ = replica::InjectedBug::none;
 };
 
 // The seeds differ in the number of cores and Raft groups, in the node that leads, and in the moment of the

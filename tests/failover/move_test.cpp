@@ -7,6 +7,81 @@
 namespace esc::failover {
 namespace {
 
+// Each script also runs with an injected bug.
+class ReplicaMoveScript : public ReplicaMove {
+ protected:
+  void cut_power_at_each_step() {
+    start([](const Host& host, shard::ShardOptions& options) {
+      options.wal_directory = escsim::directory_of(host.number()) + "/wal-disk";
+    });
+    producer().stop();
+    for (std::uint64_t step = 0; step < 60; step += 2) {
+      for (const Nodes& nodes : {Nodes{2, 1, 4}, Nodes{2, 1, 3}}) {
+        SCOPED_TRACE(step);
+        const bool creates = nodes.back() == 4;
+        begin_move(nodes);
+        if (!creates)
+          cluster().run_until("the replica closes", [this] { return node(4).group(group()) == nullptr; });
+        node(4).files().break_after(step);
+        cluster().run_for(60 * kMillisecond);
+        node(4).crash(sim::CrashKind::power);
+        node(4).files().heal();
+        node(4).boot();
+        ASSERT_TRUE(node(4).running()) << node(4).last_failure();
+        await_move();
+        EXPECT_EQ(exists(node(4), escsim::directory_of(4) + "/wal-disk/group-1/wal"), creates);
+      }
+    }
+  }
+  // A move that cannot end keeps the restored nodes from deleting their replicas.
+  void restore_two_former_members() {
+    start();
+    begin_move(RaftGroupId(0), {4, 5, 2});
+    await_move();
+    const std::array former = {&node(1), &node(3)};
+    for (Host* const host : former) host->copy_disk(host->starts());
+    move({2, 4, 5});
+    for (Host* const host : former) host->crash(sim::CrashKind::power);
+    begin_move({2, 4, 1});
+    for (Host* const host : former) {
+      cluster().network().block(host->number(), 2);
+      cluster().network().block(2, host->number());
+      host->put_back_copy();
+      host->boot();
+    }
+    cluster().run_for(2 * kSecond);
+    for (const Host* const host : former) {
+      ASSERT_NE(host->group(group()), nullptr);
+      EXPECT_FALSE(host->group(group())->core().is_leader());
+    }
+    cluster().network().unblock_all();
+    await_move();
+    expect_undisturbed_clients();
+  }
+  void start_seven_of_eight() {
+    Cluster eight({.nodes = 8});
+    eight.configure = [this](const Host&, shard::ShardOptions& options) {
+      inject(options);
+      options.broker.replication_factor = 3;
+      options.broker.balances = false;
+    };
+    const auto start_seven_empty = [&eight] {
+      for (std::uint32_t number = 1; number <= 7; ++number) eight.node(number).crash(sim::CrashKind::power);
+      for (std::uint32_t number = 1; number <= 7; ++number) {
+        eight.node(number).replace_disk();
+        eight.node(number).boot();
+      }
+      eight.run_for(2 * kSecond);
+    };
+    start_seven_empty();
+    EXPECT_EQ(eight.leader(RaftGroupId(0)), nullptr);
+    eight.node(8).boot();
+    eight.run_until("five nodes have the Raft group", [&] { return eight.healthy(); }, 30 * kSecond);
+    start_seven_empty();
+    EXPECT_EQ(eight.leader(RaftGroupId(0)), nullptr);
+  }
+};
+
 TEST_F(ReplicaMove, a_move_that_keeps_the_leader_does_not_disturb_clients) {
   start();
   move({2, 4, 5});
@@ -127,27 +202,13 @@ TEST_F(ReplicaMove, a_node_with_a_full_disk_gets_its_replica_later) {
   EXPECT_EQ(node(4).boots(), 1U);
 }
 
-TEST_F(ReplicaMove, power_may_fail_at_any_step_of_creating_or_deleting_a_replica) {
-  start([](const Host& host, shard::ShardOptions& options) {
-    options.wal_directory = escsim::directory_of(host.number()) + "/wal-disk";
-  });
-  producer().stop();
-  for (std::uint64_t step = 0; step < 60; step += 2) {
-    for (const Nodes& nodes : {Nodes{2, 1, 4}, Nodes{2, 1, 3}}) {
-      SCOPED_TRACE(step);
-      const bool creates = nodes.back() == 4;
-      begin_move(nodes);
-      if (!creates)
-        cluster().run_until("the replica closes", [this] { return node(4).group(group()) == nullptr; });
-      node(4).files().break_after(step);
-      cluster().run_for(60 * kMillisecond);
-      node(4).crash(sim::CrashKind::power);
-      node(4).files().heal();
-      node(4).boot();
-      await_move();
-      EXPECT_EQ(exists(node(4), escsim::directory_of(4) + "/wal-disk/group-1/wal"), creates);
-    }
-  }
+TEST_F(ReplicaMoveScript, power_may_fail_at_any_step_of_creating_or_deleting_a_replica) {
+  cut_power_at_each_step();
+}
+
+TEST_F(ReplicaMoveScript, a_deletion_without_a_mark_is_detected) {
+  expect_detection(replica::InjectedBug::replica_deleted_without_mark, "running()",
+                   [this] { cut_power_at_each_step(); });
 }
 
 TEST_F(ReplicaMove, many_moves_of_an_idle_raft_group_do_not_fill_its_configuration_log) {
@@ -159,18 +220,13 @@ TEST_F(ReplicaMove, many_moves_of_an_idle_raft_group_do_not_fill_its_configurati
   }
 }
 
-TEST_F(ReplicaMove, restored_copies_of_two_former_members_do_not_form_a_majority) {
-  start();
-  for (Host* const host : {&node(1), &node(3)}) host->copy_disk(host->starts());
-  move({2, 4, 5});
-  for (Host* const host : {&node(1), &node(3)}) host->crash(sim::CrashKind::power);
-  for (Host* const host : {&node(1), &node(3)}) host->put_back_copy();
-  for (Host* const host : {&node(1), &node(3)}) host->boot();
-  await_move();
-  for (Host* const host : {&node(1), &node(3)})
-    EXPECT_EQ(cluster().count_log(*host, "group_leading group=1 term=" + std::to_string(term().value() + 1)),
-              0U);
-  expect_undisturbed_clients();
+TEST_F(ReplicaMoveScript, restored_copies_of_two_former_members_do_not_form_a_majority) {
+  restore_two_former_members();
+}
+
+TEST_F(ReplicaMoveScript, a_leader_among_restored_former_members_is_detected) {
+  expect_detection(replica::InjectedBug::outdated_replica_leads, "Raft group 1",
+                   [this] { restore_two_former_members(); });
 }
 
 TEST_F(ReplicaMove, a_new_replica_gets_the_least_loaded_core) {
@@ -198,26 +254,13 @@ TEST_F(ReplicaMove, a_new_replica_gets_the_least_loaded_core) {
   }
 }
 
-TEST_F(ReplicaMove, eight_nodes_bootstrap_only_while_all_of_them_are_empty) {
-  Cluster eight({.nodes = 8});
-  eight.configure = [](const Host&, shard::ShardOptions& options) {
-    options.broker.replication_factor = 3;
-    options.broker.balances = false;
-  };
-  const auto start_seven_empty = [&eight] {
-    for (std::uint32_t number = 1; number <= 7; ++number) eight.node(number).crash(sim::CrashKind::power);
-    for (std::uint32_t number = 1; number <= 7; ++number) {
-      eight.node(number).replace_disk();
-      eight.node(number).boot();
-    }
-    eight.run_for(2 * kSecond);
-  };
-  start_seven_empty();
-  EXPECT_EQ(eight.leader(RaftGroupId(0)), nullptr);
-  eight.node(8).boot();
-  eight.run_until("five nodes have the Raft group", [&] { return eight.healthy(); }, 30 * kSecond);
-  start_seven_empty();
-  EXPECT_EQ(eight.leader(RaftGroupId(0)), nullptr);
+TEST_F(ReplicaMoveScript, eight_nodes_bootstrap_only_while_all_of_them_are_empty) {
+  start_seven_of_eight();
+}
+
+TEST_F(ReplicaMoveScript, a_bootstrap_without_the_eighth_node_is_detected) {
+  expect_detection(replica::InjectedBug::bootstrap_by_seven_nodes, "eight.leader",
+                   [this] { start_seven_of_eight(); });
 }
 
 }  // namespace

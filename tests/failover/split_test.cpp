@@ -73,6 +73,39 @@ class RaftGroupSplit : public ReplicaMove {
     check_acknowledged_records();
     return interrupted && !HasFailure();
   }
+  void miss_split() {
+    start_with_short_wal();
+    begin_split();
+    node(3).crash(sim::CrashKind::power);
+    outrun_wal();
+    producer().await_acknowledgement();
+    EXPECT_FALSE(is_finished());
+    node(3).boot();
+    await_split();
+    EXPECT_EQ(node(3).incarnation(kChild), node(3).incarnation(group()));
+    EXPECT_EQ(cluster().count_log(node(3), "group_split"), 0U);
+    EXPECT_EQ(node(3).boots(), 2U);
+  }
+  void store_split_and_fall_behind() {
+    start_with_short_wal();
+    producer().stop();
+    begin_split();
+    const replica::RaftGroup& parent = *node(2).group(group());
+    const Index before = parent.core().last_index();
+    cluster().run_until("node 3 has the entry",
+                        [&] { return node(3).group(group())->core().last_index() > before; });
+    block_to(node(3));
+    cluster().run_for(10 * kMillisecond);
+    ASSERT_EQ(node(3).group(group())->core().commit_index(), before);
+    node(3).crash(sim::CrashKind::power);
+    cluster().network().unblock_all();
+    outrun_wal();
+    node(3).boot();
+    await_split();
+    EXPECT_EQ(cluster().count_log(node(3), "group_split", "partitions=1"), 1U);
+    EXPECT_GE(cluster().count_log(node(3), "snapshot_installed", "group=1"), 1U);
+    EXPECT_EQ(cluster().count_log(node(3), "snapshot_fetch", "group=2"), 0U);
+  }
 };
 
 TEST_F(RaftGroupSplit, a_split_pauses_a_producer_for_less_than_600_ms) {
@@ -115,38 +148,26 @@ TEST_F(RaftGroupSplit, power_may_fail_at_any_step_of_a_split) {
 }
 
 TEST_F(RaftGroupSplit, a_voter_that_misses_the_split_votes_in_the_child_and_fetches_its_data) {
-  start_with_short_wal();
-  begin_split();
-  node(3).crash(sim::CrashKind::power);
-  outrun_wal();
-  producer().await_acknowledgement();
-  EXPECT_FALSE(is_finished());
-  node(3).boot();
-  await_split();
-  EXPECT_EQ(node(3).incarnation(kChild), node(3).incarnation(group()));
-  EXPECT_EQ(cluster().count_log(node(3), "group_split"), 0U);
-  EXPECT_EQ(node(3).boots(), 2U);
+  miss_split();
+}
+
+TEST_F(RaftGroupSplit, a_split_that_finishes_without_a_voter_is_detected) {
+  expect_detection(replica::InjectedBug::split_finished_by_majority, "is_finished()",
+                   [this] { miss_split(); });
+}
+
+TEST_F(RaftGroupSplit, an_empty_child_with_a_new_incarnation_is_detected) {
+  expect_detection(replica::InjectedBug::empty_child_has_new_incarnation, "incarnation(kChild)",
+                   [this] { miss_split(); });
 }
 
 TEST_F(RaftGroupSplit, a_snapshot_does_not_skip_a_split_that_the_voter_has_stored) {
-  start_with_short_wal();
-  producer().stop();
-  begin_split();
-  const replica::RaftGroup& parent = *node(2).group(group());
-  const Index before = parent.core().last_index();
-  cluster().run_until("node 3 has the entry",
-                      [&] { return node(3).group(group())->core().last_index() > before; });
-  block_to(node(3));
-  cluster().run_for(10 * kMillisecond);
-  ASSERT_EQ(node(3).group(group())->core().commit_index(), before);
-  node(3).crash(sim::CrashKind::power);
-  cluster().network().unblock_all();
-  outrun_wal();
-  node(3).boot();
-  await_split();
-  EXPECT_EQ(cluster().count_log(node(3), "group_split", "partitions=1"), 1U);
-  EXPECT_GE(cluster().count_log(node(3), "snapshot_installed", "group=1"), 1U);
-  EXPECT_EQ(cluster().count_log(node(3), "snapshot_fetch", "group=2"), 0U);
+  store_split_and_fall_behind();
+}
+
+TEST_F(RaftGroupSplit, a_snapshot_that_skips_a_stored_split_is_detected) {
+  expect_detection(replica::InjectedBug::snapshot_skips_split, "group_split",
+                   [this] { store_split_and_fall_behind(); });
 }
 
 TEST_F(RaftGroupSplit, a_split_finishes_when_a_move_has_replaced_a_dead_voter_of_the_child) {

@@ -1,10 +1,11 @@
 // Checks that all nodes have the same catalog at the same index, whether it comes from their own replica of
-// Raft group 0 or from another node.
+// Raft group 0 or from another node, and that no node relies on an outdated catalog.
 #pragma once
 
 #include <cstdint>
 #include <map>
 
+#include "esc/base/units.h"
 #include "esc/catalog/catalog.h"
 
 namespace esc::escsim {
@@ -14,9 +15,14 @@ class CatalogHistory {
   // Returns false if another node has had a different catalog at that index.
   [[nodiscard]] bool add(const catalog::Catalog& catalog);
   [[nodiscard]] Index newest() const { return checksums_.empty() ? Index(0) : checksums_.rbegin()->first; }
+  // Records that the leader of Raft group 0 has applied this index.
+  void add_applied_by_leader(Index index, Nanos now);
+  // Returns the highest index that a leader had applied before that time.
+  [[nodiscard]] Index applied_before(Nanos time) const;
 
  private:
   std::map<Index, std::uint32_t> checksums_;
+  std::map<Nanos, Index> applied_;
 };
 
 }  // namespace esc::escsim

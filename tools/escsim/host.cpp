@@ -274,6 +274,7 @@ void Host::after_step(std::uint32_t core) {
   for (const auto& group : shards()[core]->groups()) observe_group(*group);
   observe_closed_replicas();
   if (core == 0) observe_catalog();
+  if (core == 0 && world_.scenario.secured) observe_lease();
   // Raft would get over it.
   if (shards()[core]->datagram_metrics().broken.value() > 0)
     world_.model.fail(fmt::format("{} received invalid data on a link with a datagram path", name_));

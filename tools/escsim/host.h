@@ -169,6 +169,8 @@ class Host {
   [[nodiscard]] Nanos booted_at() const { return booted_at_; }
   // Shows the model everything that is committed here.
   void observe();
+  // Fails the seed if the node keeps serving although other nodes report a newer catalog. Call it regularly.
+  void check_catalog_lag();
   // Shows the model what the segment files hold, byte for byte: at the end, when nothing is written any more.
   void observe_files();
   // What the segment files, and behind them the memory, hold of the topic's first partition, batch after
@@ -213,6 +215,7 @@ class Host {
   void observe_members(const replica::RaftGroup& group, Seen& seen);
   void observe_closed_replicas();
   void observe_catalog();
+  void observe_lease();
   void compare_with_promise(const replica::RaftGroup& group);
   void check_repair(const replica::RaftGroup& group);
   [[nodiscard]] bool flip_in_log(const std::string& directory);
@@ -268,6 +271,7 @@ class Host {
     Term term;
     Term led;  // complete as the leader of this term
     raft::Configuration members;
+    Index members_index;          // of the configuration that this node last had as the leader
     Index placement_at_election;  // Placement::since of the newest one that any node had then
     View view;
     Index last;
@@ -279,6 +283,9 @@ class Host {
     Index newest_at_boot{};  // on any node
     Index index{};
     bool was_current = false;
+    Index awaited{};  // another node has reported this index
+    Nanos awaited_since = 0;
+    Nanos lease_until = 0;
   };
   SeenCatalog catalog_seen_;
   // What the node has called durable, by acting on it: every later incarnation must have it.

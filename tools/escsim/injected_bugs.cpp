@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
+#include <vector>
 
 namespace esc::escsim {
 namespace {
@@ -178,16 +180,6 @@ void jobs_have_ids(Scenario& s) {
   s.output_ids = true;
 }
 
-void switch_on(shard::ShardOptions& options, txn::InjectedBug injected_bug) {
-  options.broker.transactions.injected_bug = injected_bug;
-}
-void switch_on(shard::ShardOptions& options, replica::InjectedBug injected_bug) {
-  options.group.replica_injected_bug = injected_bug;
-}
-void switch_on(shard::ShardOptions& options, broker::InjectedBug injected_bug) {
-  options.broker.injected_bug = injected_bug;
-}
-
 template <auto kInjectedBug>
 constexpr InjectedBug of_transactions(std::string_view name, std::string_view what, std::uint32_t seeds,
                                       void (*surround)(Scenario&) = only_jobs, std::string_view sign = {}) {
@@ -210,36 +202,6 @@ constexpr InjectedBug of_datagram_paths(std::string_view name, std::string_view 
       .apply = [](shard::ShardOptions& options) { options.group.datagram_path.injected_bug = kInjectedBug; },
       .sign = "on a link with a datagram path",
       .age = Age::datagram_paths};
-}
-
-// A node gets no catalog updates for a while, and leaders change often.
-void move_with_outdated_catalogs(Scenario& s) {
-  s.sever_every = 300 * kMillisecond;
-  s.move_every = 200 * kMillisecond;
-  s.rebalance_after = 200 * kMillisecond;
-  s.stop_every = 500 * kMillisecond;
-  s.down_max = 2;
-}
-
-template <auto kInjectedBug>
-constexpr InjectedBug of_moves(std::string_view name, std::string_view what, std::uint32_t seeds,
-                               std::string_view sign, void (*surround)(Scenario&) = nullptr) {
-  return {.name = name,
-          .what = what,
-          .seeds = seeds,
-          .apply = [](shard::ShardOptions& options) { switch_on(options, kInjectedBug); },
-          .sign = sign,
-          .age = Age::moves,
-          .surround = surround};
-}
-
-template <auto kInjectedBug>
-constexpr InjectedBug of_splits(std::string_view name, std::string_view what, std::uint32_t seeds,
-                                std::string_view sign = {}) {
-  InjectedBug injected_bug = of_moves<kInjectedBug>(name, what, seeds, sign);
-  injected_bug.transactions = sign.empty();  // the other bugs need no transactions, which slow a seed down
-  injected_bug.age = Age::splits;
-  return injected_bug;
 }
 
 constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
@@ -577,7 +539,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .age = Age::forced},
     {.name = "lease_from_answer",
      .what = "the five-second authorization lease starts at the leader's response instead of the request",
-     .seeds = 0,  // the answer has to be a second late, and nothing may follow it
+     .seeds = 60,
      .apply =
          [](shard::ShardOptions& options) {
            options.broker.injected_bug = broker::InjectedBug::lease_from_response;
@@ -701,48 +663,17 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
         "lane_frames_counted", "a duplicated frame is counted in place of a lost one", 60),
     of_datagram_paths<peer::InjectedBug::held_acknowledged>(
         "lane_held_acknowledged", "a datagram message is acknowledged before earlier messages", 60),
-    of_moves<replica::InjectedBug::voter_removed_first>(
-        "voter_removed_first", "a move removes voters before their replacements can vote", 30,
-        "depends on a single voter"),
-    of_moves<replica::InjectedBug::placement_alone_deletes>(
-        "placement_alone_deletes", "a node deletes its replica as soon as a move begins", 30,
-        "in which it is a voter"),
-    of_moves<replica::InjectedBug::new_leader_does_not_ask>(
-        "new_leader_does_not_ask", "a new leader changes the members without checking its placement", 200,
-        "by an outdated placement", move_with_outdated_catalogs),
-    of_moves<replica::InjectedBug::old_report_deletes>(
-        "old_report_deletes", "a node deletes a replica that was added after the last recorded members", 30,
-        "in which it is a voter", move_with_outdated_catalogs),
-    of_moves<broker::InjectedBug::catalog_unconfirmed>(
-        "catalog_unconfirmed", "a node serves clients before the controller has confirmed its catalog", 40,
-        "a catalog from before its start", move_with_outdated_catalogs),
-    of_moves<broker::InjectedBug::catalog_command_skipped>(
-        "catalog_command_skipped", "a node omits a command when it sends its catalog", 60,
-        "a different catalog", move_with_outdated_catalogs),
-    of_splits<replica::InjectedBug::child_term_not_ahead>(
-        "child_term_not_ahead", "the child starts at the term of the split", 200, "a lower leader epoch"),
-    of_splits<replica::InjectedBug::appends_after_split>(
-        "appends_after_split", "a leader appends to the child's partitions after the split", 60),
-    of_splits<replica::InjectedBug::checkpoint_before_child>(
-        "checkpoint_before_child", "the parent replaces its checkpoint before the child exists", 200,
-        "different partitions"),
-    of_splits<replica::InjectedBug::start_removes_child>(
-        "start_removes_child", "a start removes the files of a pending child", 400, "is missing"),
-    of_splits<replica::InjectedBug::branches_not_inherited>(
-        "branches_not_inherited", "the child starts without the open transactions", 200),
-    of_splits<replica::InjectedBug::confirm_omits_child>(
-        "confirm_omits_child", "the parent confirms a decision without naming its child", 200),
-    of_splits<replica::InjectedBug::join_omits_ancestors>(
-        "join_omits_ancestors", "the child registers a branch without naming its ancestors", 200),
-    of_splits<replica::InjectedBug::split_finishes_early>(
-        "split_finishes_early", "a split finishes before the child has registered its open transactions",
-        200),
 });
 
 }  // namespace
 
 std::span<const InjectedBug> injected_bugs() {
-  return kInjectedBugs;
+  static const std::vector<InjectedBug> all = [] {
+    std::vector<InjectedBug> bugs(kInjectedBugs.begin(), kInjectedBugs.end());
+    std::ranges::copy(injected_scale_bugs(), std::back_inserter(bugs));
+    return bugs;
+  }();
+  return all;
 }
 
 bool is_sign_of(const InjectedBug& injected_bug, std::string_view reason) {
@@ -753,8 +684,8 @@ bool is_sign_of(const InjectedBug& injected_bug, std::string_view reason) {
 }
 
 const InjectedBug* injected_bug_named(std::string_view name) {
-  const auto found = std::ranges::find(kInjectedBugs, name, &InjectedBug::name);
-  return found == kInjectedBugs.end() ? nullptr : &*found;
+  const auto found = std::ranges::find(injected_bugs(), name, &InjectedBug::name);
+  return found == injected_bugs().end() ? nullptr : &*found;
 }
 
 }  // namespace esc::escsim

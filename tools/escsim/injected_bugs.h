@@ -21,7 +21,7 @@ enum class Mistake : std::uint8_t {
 struct InjectedBug {
   std::string_view name;
   std::string_view what;
-  std::uint32_t seeds = 0;  // found within so many seeds, counted from seed 1; 0: 300 seeds did not find it
+  std::uint32_t seeds = 0;  // found within so many seeds, counted from seed 1
   void (*apply)(shard::ShardOptions& options) = nullptr;
   // What must be found: a violation that the model has seen, or, when this is not empty, a failure with this
   // in its reason.
@@ -35,7 +35,22 @@ struct InjectedBug {
   bool transactions = false;  // in every seed
 };
 
+inline void switch_on(shard::ShardOptions& options, txn::InjectedBug injected_bug) {
+  options.broker.transactions.injected_bug = injected_bug;
+}
+inline void switch_on(shard::ShardOptions& options, replica::InjectedBug injected_bug) {
+  options.group.replica_injected_bug = injected_bug;
+}
+inline void switch_on(shard::ShardOptions& options, broker::InjectedBug injected_bug) {
+  options.broker.injected_bug = injected_bug;
+}
+inline void switch_on(shard::ShardOptions& options, controller::InjectedBug injected_bug) {
+  options.broker.controller_bug = injected_bug;
+}
+
 [[nodiscard]] std::span<const InjectedBug> injected_bugs();
+// Returns the part of injected_bugs() that concerns moves, splits, catalog followers and the planner.
+[[nodiscard]] std::span<const InjectedBug> injected_scale_bugs();
 // Null: there is none of that name.
 [[nodiscard]] const InjectedBug* injected_bug_named(std::string_view name);
 // Returns true if `reason` is a failure that the injected bug is expected to cause. A timeout does not count

@@ -57,6 +57,11 @@ void Model::durable(RaftGroupId group, NodeId node, Index index, Term term) {
   known = std::max(known, index);
 }
 
+bool Model::was_durable(RaftGroupId group, NodeId node, Index index) {
+  return std::ranges::any_of(durable_[{group, node}],
+                             [index](const auto& term) { return term.second >= index; });
+}
+
 // What was durable once counts: who voted for a later leader had told it of the entry, so nobody drops it.
 void Model::counted(RaftGroupId group, Index index, Term term, NodeId leader, const raft::Configuration& now,
                     const raft::Configuration& before) {

@@ -40,6 +40,8 @@ class Model {
                        NodeId node, Term now);
   // Records that the node's Raft core reports the entries of `term` up to `index` as durable.
   void durable(RaftGroupId group, NodeId node, Index index, Term term);
+  // Returns true if durable() has ever reported that index or a later one.
+  [[nodiscard]] bool was_durable(RaftGroupId group, NodeId node, Index index);
   // Raft 5.3: what a leader commits by counting, in its own term, a majority of the voters has made durable;
   // of those now, or of those before the change that was made in the same turn.
   void counted(RaftGroupId group, Index index, Term term, NodeId leader, const raft::Configuration& now,
@@ -53,6 +55,10 @@ class Model {
   void replica_closed(RaftGroupId group, raft::Incarnation incarnation);
   void replica_open(RaftGroupId group, raft::Incarnation incarnation) {
     moves_[group].closed.erase(incarnation);
+  }
+  // Returns true if the node is in the last configuration that committed_members() has recorded.
+  [[nodiscard]] bool is_member(RaftGroupId group, NodeId node) {
+    return moves_[group].members.contains(node);
   }
   // Returns the highest Placement::since that was passed for the Raft group.
   [[nodiscard]] Index newest_placement(RaftGroupId group, Index since);

@@ -100,7 +100,16 @@ void Host::observe_members(const replica::RaftGroup& group, Seen& seen) {
   if (parent != nullptr && core.is_leader() && core.term() < parent->core().term())
     world_.model.fail(fmt::format("{} leads Raft group {} with a lower leader epoch than its parent's", name_,
                                   group.id().value()));
+  if (!group.has_consistent_branches())
+    world_.model.fail(fmt::format("{} has lost the end numbers of Raft group {}", name_, group.id().value()));
   if (!core.is_leader()) return;
+  for (const NodeId learner : seen.members.learners) {
+    if (seen.led == core.term() && core.configuration().is_voter(learner) &&
+        !world_.model.was_durable(group.id(), learner, seen.members_index))
+      world_.model.fail(fmt::format("{} promotes node {} in Raft group {} before it has caught up", name_,
+                                    learner.value(), group.id().value()));
+  }
+  seen.members_index = core.configurations().current_index();
   if (seen.led != core.term()) {
     seen.placement_at_election = newest;
   } else if (!has_same_nodes(core.configuration(), seen.members) && since < seen.placement_at_election &&

@@ -276,10 +276,6 @@ int check_injected_bugs(const FarmOptions& options) {
   for (const InjectedBug& injected_bug : injected_bugs()) {
     if (options.simulation.injected_bug != nullptr && options.simulation.injected_bug != &injected_bug)
       continue;
-    if (injected_bug.seeds == 0) {
-      fmt::print("{:<28} skipped: no known seed finds this bug\n", injected_bug.name);
-      continue;
-    }
     ++demanded;
     FarmOptions farm = options;
     farm.first = 1;

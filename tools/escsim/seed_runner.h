@@ -28,7 +28,7 @@ struct FarmResult {
 };
 
 [[nodiscard]] FarmResult run_seeds(const FarmOptions& options);
-// Checks that each injected bug with a seed budget is detected within that budget, by a seed that passes
+// Checks that each injected bug is detected within its number of seeds, by a seed that passes
 // without the bug. Prints a table, and returns 0 if all bugs were detected.
 [[nodiscard]] int check_injected_bugs(const FarmOptions& options);
 // The seeds listed in a file, see tests/sim/seeds.txt. 0: every one passed.

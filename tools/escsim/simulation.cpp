@@ -233,6 +233,7 @@ void Simulation::tick() {
   faults_.supervise();
   for (const auto& host : hosts_) {
     if (const std::string why = wrong_reported_leader(*host, world_); !why.empty()) model_.fail(why);
+    if (scenario_.forced_after == 0) host->check_catalog_lag();
   }
   if (phase_ == Phase::audit) note_audited();
   if (phase_complete()) {

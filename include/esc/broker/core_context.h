@@ -75,6 +75,7 @@ class CoreContext {
     return !is_secured() || env_.clock.since_boot() < authorization_known_until_;
   }
   void set_authorization_known_until(Nanos until) { authorization_known_until_ = until; }
+  [[nodiscard]] Nanos authorization_known_until() const { return authorization_known_until_; }
 
   [[nodiscard]] bool is_controller_core() const { return router_.self() == kControllerCore; }
   // Returns the Raft groups of this core, sorted by id.

@@ -54,6 +54,9 @@ enum class InjectedBug : std::uint8_t {
   any_report_names_leader,   // ignores the terms when two nodes report that they lead a Raft group
   catalog_unconfirmed,       // trusts its catalog without the controller's confirmation
   catalog_command_skipped,   // omits some commands when it sends its catalog to another node
+  newer_catalog_ignored,     // keeps serving its catalog although other nodes report a newer one
+  older_catalog_loaded,      // takes the catalog of a local replica that is still catching up
+  lease_before_catalog,      // starts the authorization lease before it has the catalog that the lease names
   // A coordinator that has just lost leadership mistakes the new leader's Raft entries for its own.
   deposed_coordinator_responds,
   staged_offsets_stable  // returns a committed offset that an open transaction may change

@@ -41,19 +41,32 @@ enum class InjectedBug : std::uint8_t {
   aborted_keys_compacted,          // treats aborted records as committed during compaction
   // keeps the transactional flag on compacted batches, so they may appear aborted
   survivors_stay_transactional,
-  aborted_ids_kept,         // deduplicates against the event ids of aborted transactions
-  voter_removed_first,      // removes the former voters of a move before their replacements can vote
-  placement_alone_deletes,  // deletes a replica that is not placed, although it may still be a voter
-  new_leader_does_not_ask,  // changes the members by a placement that may be outdated
-  appends_after_split,      // appends batches to the child's partitions after the `split` entry
-  checkpoint_before_child,  // replaces the checkpoint of a split before the child has been created
-  start_removes_child,      // removes the files of a pending child at startup, as if they were unclaimed
-  branches_not_inherited,   // starts the child without the parent's transaction branches
-  confirm_omits_child,      // confirms a decision without naming the child of an unfinished split
-  join_omits_ancestors,     // lets the child register a branch without naming its ancestors
-  child_term_not_ahead,     // starts the child at the term of the split
-  split_finishes_early,     // reports that a split may finish as soon as the child has a leader
-  old_report_deletes,       // deletes a replica whose Raft log has newer members than the catalog
+  aborted_ids_kept,              // deduplicates against the event ids of aborted transactions
+  voter_removed_first,           // removes the former voters of a move before their replacements can vote
+  placement_alone_deletes,       // deletes a replica that is not placed, although it may still be a voter
+  new_leader_does_not_ask,       // changes the members by a placement that may be outdated
+  appends_after_split,           // appends batches to the child's partitions after the `split` entry
+  checkpoint_before_child,       // replaces the checkpoint of a split before the child has been created
+  start_removes_child,           // removes the files of a pending child at startup, as if they were unclaimed
+  branches_not_inherited,        // starts the child without the parent's transaction branches
+  confirm_omits_child,           // confirms a decision without naming the child of an unfinished split
+  join_omits_ancestors,          // lets the child register a branch without naming its ancestors
+  child_term_not_ahead,          // starts the child at the term of the split
+  split_finishes_early,          // reports that a split may finish as soon as the child has a leader
+  old_report_deletes,            // deletes a replica whose Raft log has newer members than the catalog
+  moved_replica_bootstraps,      // lets the new replica of a move found its Raft group
+  learner_promoted_early,        // promotes a learner before it has the entry that added it
+  replica_deleted_without_mark,  // deletes the files of a replica without first marking it as absent
+  outdated_replica_leads,        // lets a restored replica lead although its members have since moved
+  bootstrap_by_seven_nodes,      // bootstraps without asking whether the eighth node has the data
+  child_stays_awaited,           // does not record that the child has started, so that it can start again
+  blank_child_beside_parent,     // creates a blank child before the parent has applied the split
+  empty_child_has_new_incarnation,  // gives an empty child an incarnation that the split does not list
+  snapshot_skips_split,        // accepts a snapshot in place of a `split` entry that the replica has stored
+  child_renames_not_synced,    // does not sync the directories after passing the partitions to the child
+  child_forgets_producers,     // starts the child without the producers and transactions of its partitions
+  end_numbers_not_inherited,   // starts the child without the numbers of the parent's `end` messages
+  split_finished_by_majority,  // reports that a split may finish although a voter lacks the child's data
 };
 
 }  // namespace esc::replica

@@ -218,6 +218,8 @@ class RaftGroup final {
   // Returns true, on the leader, if the split that has created this Raft group may finish. Every voter then
   // has the data, and the coordinators know of every inherited transaction branch.
   [[nodiscard]] bool origin_settled() const;
+  // For the simulator. See Branches::is_consistent().
+  [[nodiscard]] bool has_consistent_branches() const;
 
   // --- reading ---------------------------------------------------------------------------------
 

@@ -30,6 +30,8 @@ void AuthorizationWatch::do_work(Index sent, NodeId leader) {
 void AuthorizationWatch::ask() {
   const Nanos now = context_.env().clock.since_boot();
   if (!lease_.is_due(now)) return;
+  if (context_.options().controller_bug == controller::InjectedBug::lease_unconfirmed)
+    lease_.granted(now, context_.cluster().catalog().applied());
   const auto done = [this, now](std::optional<peer::RpcResponse> response) {
     if (response) on_response(now, response->payload);
   };
@@ -40,8 +42,9 @@ void AuthorizationWatch::on_response(Nanos asked_at, ByteView payload) {
   ByteReader reader(payload);
   const Index newest(reader.number<std::uint64_t>());
   if (!reader.at_end()) return;
-  const bool is_injected = context_.options().injected_bug == InjectedBug::lease_from_response;
-  lease_.granted(is_injected ? context_.env().clock.since_boot() : asked_at, newest);
+  const auto bug = context_.options().injected_bug;
+  lease_.granted(bug == InjectedBug::lease_from_response ? context_.env().clock.since_boot() : asked_at,
+                 bug == InjectedBug::lease_before_catalog ? Index(0) : newest);
 }
 
 }  // namespace esc::broker

@@ -57,6 +57,9 @@ void CatalogSource::warn_without_catalog(Nanos now) {
 
 std::optional<catalog::Update> CatalogSource::next(std::optional<Index> known) {
   std::optional<catalog::Update> update = uses_local() ? local_->next(known) : std::nullopt;
+  if (context_.options().injected_bug == InjectedBug::older_catalog_loaded && uses_local() &&
+      local_->committed().applied() < known)
+    update = local_->next(std::nullopt);
   if (!update) update = remote_.next(known);
   if (update || known) return update;
   catalog::Update outline{.index = Index(0), .bytes = {}, .is_snapshot = true};

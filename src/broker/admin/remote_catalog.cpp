@@ -49,7 +49,8 @@ catalog::FeedStatus RemoteCatalog::status() const {
 
 void RemoteCatalog::do_work(Nanos now, const Needs& needs) {
   needs_ = needs;
-  if (now >= next_comparison_) compare_with_reports(now);
+  if (now >= next_comparison_ && context_.options().injected_bug != InjectedBug::newer_catalog_ignored)
+    compare_with_reports(now);
   const Leadership known = known_leadership();
   const bool follows = needs.follows_controller && known.leader != NodeId(0) &&
                        known.leader != context_.options().node && shares_history(known.term);

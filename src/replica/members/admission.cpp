@@ -224,6 +224,7 @@ bool Admission::responds(NodeId member, Nanos now) const {
 
 // Returns true if the learner has durably stored all entries up to the latest membership change.
 bool Admission::caught_up(NodeId node) const {
+  if (group_.context.is_injected(InjectedBug::learner_promoted_early)) return true;
   const raft::Core& core = group_.log.core();
   const auto peer = std::ranges::find(core.peers(), node, &raft::Progress::node);
   return peer != core.peers().end() && peer->state == raft::ProgressState::replicate &&

@@ -234,7 +234,9 @@ raft::Configuration Membership::view() const {
   if (!configured.is_voter(group_.context.options.node)) return members;
   // With more nodes than voters, any other node may have the only data of the Raft group.
   const auto may_have_data = [](const Peer& peer) { return !peer.heard || knows_history(peer.status.state); };
-  if (peers_.size() >= raft::kVotersMax && std::ranges::any_of(peers_, may_have_data)) return members;
+  if (peers_.size() >= raft::kVotersMax && std::ranges::any_of(peers_, may_have_data) &&
+      !group_.context.is_injected(InjectedBug::bootstrap_by_seven_nodes))
+    return members;
   members.voters = configured.voters;
   for (const NodeId voter : configured.voters) {
     raft::Incarnation incarnation = file_.incarnation;
@@ -385,6 +387,12 @@ void Membership::advance() {
     save(members, false);
   } else if (state() == State::pledged && all_agree(file_.pledged, true)) {
     save(file_.pledged, true);
+  } else if (group_.context.is_injected(InjectedBug::moved_replica_bootstraps) && state() == State::lost &&
+             links_->placement().moving()) {
+    raft::Configuration alone;
+    alone.voters.push_back(group_.context.options.node);
+    alone.set_incarnation(group_.context.options.node, file_.incarnation);
+    save(alone, true);
   }
 }
 

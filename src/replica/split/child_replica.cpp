@@ -50,8 +50,12 @@ Checkpoint checkpoint_of_child(const Checkpoint& parent, const RaftGroupOptions&
   for (const CheckpointPartition& partition : parent.partitions) {
     const PartitionId id = partition.identity.id;
     if (!lineage.split.moves(id)) continue;
-    records.put(StateTable::partitions, state_key(id),
-                [&](std::vector<std::byte>& out) { encode_partition_value(partition, out); });
+    records.put(StateTable::partitions, state_key(id), [&](std::vector<std::byte>& out) {
+      if (options.replica_injected_bug == InjectedBug::child_forgets_producers)
+        return encode_partition_value({partition.identity, partition.state, partition.memory_through, {}},
+                                      out);
+      encode_partition_value(partition, out);
+    });
     for (const store::PartitionState::Segment& segment : partition.state.segments) {
       records.put(StateTable::segments, state_key(id, segment.base_offset.value()),
                   [&](std::vector<std::byte>& out) { encode_segment_value(segment, out); });
@@ -76,10 +80,11 @@ Status each_of_child(io::Files& files, const std::string& directory, const Split
 }
 
 Status move_to_child(io::Files& files, const std::string& from, const std::string& to,
-                     const SplitEntry& split) {
+                     const SplitEntry& split, BugInjection<InjectedBug> injected_bug) {
   Status status = each_of_child(files, from, split, [&](const io::DirectoryEntry& entry) {
     return files.rename(from + "/" + entry.name, to + "/" + entry.name);
   });
+  if (injected_bug == InjectedBug::child_renames_not_synced) return status;
   if (status) status = files.sync_directory(to);
   return status ? files.sync_directory(from) : status;
 }
@@ -93,7 +98,7 @@ Status pass_data(io::Files& files, const RaftGroupOptions& parent, const RaftGro
   for (const auto path_in : {partitions_path, event_ids_path}) {
     if (!status) break;
     status = move_to_child(files, path_in(parent.data_directory), path_in(child.data_directory),
-                           checkpoint->lineage.split);
+                           checkpoint->lineage.split, child.replica_injected_bug);
   }
   return status;
 }
@@ -108,6 +113,7 @@ Status create_child(io::Files& files, const RaftGroupOptions& parent, const Raft
   encode_incarnation_file({.incarnation = origin.incarnation, .pledged = {}, .lost = true}, contents);
   Status status = io::write_file_atomically(files, incarnation_path(child.data_directory), contents);
   if (status && origin.has_data) status = pass_data(files, parent, child);
+  if (child.replica_injected_bug == InjectedBug::child_stays_awaited) return status;
   return status ? end_awaiting(files, child.data_directory) : status;
 }
 

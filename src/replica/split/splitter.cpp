@@ -124,9 +124,10 @@ std::optional<ChildOrigin> Splitter::pending_child() const {
   if (has_data && (parts_.checkpointer.covered() < lineage.split_index ||
                    parts_.partitions.uses_files_of_child() || !parts_.derived_state.ids().files().idle()))
     return std::nullopt;
-  return ChildOrigin{.child = lineage.split.child,
-                     .incarnation = lineage.split.incarnation_of(parts_.context.options.node),
-                     .has_data = has_data};
+  raft::Incarnation incarnation = lineage.split.incarnation_of(parts_.context.options.node);
+  if (!has_data && parts_.context.is_injected(InjectedBug::empty_child_has_new_incarnation))
+    incarnation = raft::Incarnation(incarnation.value() + 1);
+  return ChildOrigin{.child = lineage.split.child, .incarnation = incarnation, .has_data = has_data};
 }
 
 void Splitter::child_created() {
@@ -149,6 +150,7 @@ bool Splitter::keeps_checkpoint() const {
 // --- snapshots ---
 
 bool Splitter::precedes(const Checkpoint& snapshot) {
+  if (parts_.context.is_injected(InjectedBug::snapshot_skips_split)) return busy();
   const Lineage& theirs = snapshot.lineage;
   return busy() || (theirs.split_index > parts_.commit &&
                     parts_.log.learn_commit(theirs.split_index, theirs.split_term));
@@ -174,7 +176,8 @@ bool Splitter::origin_settled() const {
   const raft::Core& core = parts_.log.core();
   const Index born = parts_.context.lineage.born;
   const auto has_data = [&](const raft::Progress& peer) {
-    return peer.match >= born || !core.configuration().is_voter(peer.node);
+    return peer.match >= born || !core.configuration().is_voter(peer.node) ||
+           parts_.context.is_injected(InjectedBug::split_finished_by_majority);
   };
   return parts_.leading && core.configurations().current_index() <= core.commit_index() &&
          std::ranges::all_of(core.peers(), has_data) && parts_.participant.has_joined_all_before(born);

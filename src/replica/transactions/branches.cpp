@@ -115,6 +115,13 @@ void Branches::forget_aborted(Partition& partition, const store::PartitionState&
   aborted.erase_before(kept);
 }
 
+bool Branches::is_consistent() const {
+  return std::ranges::all_of(open_, [this](const auto& entry) {
+    const auto last = ends_.find(txn::coordinator_of(entry.first));
+    return entry.second.after <= (last == ends_.end() ? 0 : last->second);
+  });
+}
+
 void Branches::save(std::vector<std::byte>& out) const {
   if (through_ == Index(0) || context_.is_injected(InjectedBug::transactions_not_in_checkpoint)) return;
   SavedBranches saved{through_, {}, {ends_.begin(), ends_.end()}};
@@ -129,6 +136,8 @@ bool Branches::load(ByteView state) {
   if (!reader.at_end()) return false;
   through_ = saved.through;
   ends_ = {saved.ends.begin(), saved.ends.end()};
+  if (context_.is_injected(InjectedBug::end_numbers_not_inherited) && through_ < context_.lineage.born)
+    ends_.clear();
   open_.clear();
   for (const Branch& branch : saved.open) open_[branch.writer.owner.producer] = branch;
   undecided_.clear();

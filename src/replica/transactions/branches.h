@@ -62,6 +62,8 @@ class Branches {
   // Returns the sequence number of the last `end` message from each coordinator, keyed by the coordinator's
   // Raft group.
   [[nodiscard]] const std::map<RaftGroupId, std::uint64_t>& ends() const { return ends_; }
+  // Returns true if ends() is at least as new as every open branch.
+  [[nodiscard]] bool is_consistent() const;
   // Returns the number of aborted transactions in all partitions.
   [[nodiscard]] std::size_t aborted() const { return aborted_; }
 
