@@ -76,6 +76,7 @@ Links::Channel* Links::up_channel(NodeId node) const {
 }
 
 Links::Channel* Links::take_channel() {
+  at_rest_ = false;
   const auto found = std::ranges::find_if(channels_, [](const auto& channel) { return channel->free(); });
   if (found != channels_.end()) return found->get();
   if (channels_.size() == kChannelsMax) return nullptr;
@@ -97,6 +98,7 @@ Nonce Links::fresh_nonce() {
 
 void Links::set_peer(const PeerAddress& address, const PeerAddress& other) {
   ESC_ASSERT_MSG(address.node != options_.self && address.node != NodeId(0), "a peer is another node");
+  at_rest_ = false;
   Peer* peer = find(address.node);
   if (peer == nullptr) {
     peer = peers_.emplace_back(std::make_unique<Peer>()).get();
@@ -131,6 +133,7 @@ void Links::remove_peer(NodeId node) {
   if (peer == nullptr) return;
   peer->removed = true;
   peers_removed_ = true;
+  at_rest_ = false;
   close_channels(*peer, Errc::closed);
 }
 
@@ -202,6 +205,7 @@ void Links::dial_later(Peer& peer, bool rejected) {
 }
 
 std::uint32_t Links::do_work(Nanos now) {
+  if (at_rest_) return 0;
   std::uint32_t work = 0;
   for (const auto& channel : channels_) {
     if (now < channel->deadline()) continue;
@@ -226,11 +230,13 @@ std::uint32_t Links::do_work(Nanos now) {
     std::erase_if(peers_, [&](const auto& peer) { return peer->removed && !in_use(peer.get()); });
     peers_removed_ = std::ranges::any_of(peers_, [](const auto& peer) { return peer->removed; });
   }
+  at_rest_ = !peers_removed_ && next_deadline() == std::numeric_limits<Nanos>::max();
   return work;
 }
 
 Nanos Links::next_deadline() const {
   Nanos deadline = std::numeric_limits<Nanos>::max();
+  if (at_rest_) return deadline;
   for (const auto& channel : channels_) deadline = std::min(deadline, channel->deadline());
   if (shut_down_) return deadline;
   for (const auto& peer : peers_) {
@@ -379,6 +385,7 @@ bool Links::agrees(Peer& peer, const About& theirs) {
 }
 
 void Links::channel_closed(Channel& channel, Errc reason) {
+  at_rest_ = false;
   Peer* const peer = channel.peer();
   if (peer == nullptr) return;
   if (peer->next == &channel) peer->next = nullptr;

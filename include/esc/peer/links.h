@@ -174,10 +174,16 @@ class Links {
   void set_peers(std::span<const PeerAddress> peers, std::span<const PeerAddress> configured);
   // While `dialing` is false, this node opens no connections and accepts those of all peers. The default is
   // true.
-  void set_dialing(bool dialing) { dialing_ = dialing; }
+  void set_dialing(bool dialing) {
+    at_rest_ = at_rest_ && dialing == dialing_;
+    dialing_ = dialing;
+  }
   // Limits dialing to these peers, and lets the others dial this node. An empty list, the default, selects
   // all.
-  void set_dialed_peers(std::vector<NodeId> nodes) { dialed_peers_ = std::move(nodes); }
+  void set_dialed_peers(std::vector<NodeId> nodes) {
+    dialed_peers_ = std::move(nodes);
+    at_rest_ = false;
+  }
   // Selects the log level of an unreachable peer. By default, only the links of Raft group 0 warn, so that an
   // outage causes one warning.
   void set_warns_of_outages(bool warns) { warns_of_outages_ = warns; }
@@ -298,6 +304,9 @@ class Links {
   bool shut_down_ = false;
   // True while peers_ contains removed peers that have not been freed yet.
   bool peers_removed_ = false;
+  // True while no handshake, dial or removal is pending. The event loop then skips the peers, of which each
+  // Raft group has one per node.
+  bool at_rest_ = false;
   LinkStats stats_;
 };
 

@@ -432,7 +432,8 @@ std::uint32_t Membership::notify() {
   if (!starts_.ready()) return 0;
   std::uint32_t work = 0;
   for (Peer& peer : peers_) {
-    if (!peer.to_report || !links_->up(peer.node)) continue;
+    peer.to_report = peer.to_report && links_->up(peer.node);  // on_link_up() sets it again
+    if (!peer.to_report) continue;
     std::vector<std::byte> payload;
     MemberStatus said = status();
     said.starts = starts_.own();

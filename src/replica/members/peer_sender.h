@@ -52,6 +52,10 @@ class PeerSender {
   void sent();
   // Returns true if a queued message, or the reuse of a buffer, depends on sent().
   [[nodiscard]] bool awaits_sent() const { return has_queued() || catch_up_ == CatchUp::sending; }
+  // Returns true if flush() and take_read_error() have nothing to do until another message is queued.
+  [[nodiscard]] bool idle() const {
+    return !has_queued() && catch_up_ != CatchUp::reading && read_error_.empty();
+  }
 
   // Starts the next send when the link is free. Returns the amount of work done.
   std::uint32_t flush(peer::Links& links, const FrameRing& ring, wal::Log& wal, Nanos now);

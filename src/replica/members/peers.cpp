@@ -223,6 +223,7 @@ void Peers::send(const raft::Message& message) {
   PeerSender* const to = sender(message.to);
   if (to == nullptr) return;
   if (parts_.membership->is_for_peer(message)) {
+    senders_idle_ = false;
     to->queue(with_window(message));
   } else {
     parts_.membership->remind(message.to);
@@ -259,6 +260,7 @@ void Peers::report_freed_room() {
 
 bool Peers::queue_service(NodeId to, peer::Service service, ByteView payload) {
   PeerSender* const link = sender(to);
+  senders_idle_ = false;
   return link != nullptr && up(to) && link->queue_service(service, payload);
 }
 
@@ -296,6 +298,13 @@ std::uint32_t Peers::own_message_bytes_max() const {
 
 std::uint32_t Peers::do_work(Nanos now) {
   report_freed_room();
+  const std::uint32_t work = senders_idle_ ? 0 : flush_senders(now);
+  drop_slow_link(now);
+  return work + links_->do_work(now);
+}
+
+std::uint32_t Peers::flush_senders(Nanos now) {
+  senders_idle_ = true;
   std::uint32_t work = 0;
   for (const auto& to : senders_) {
     work += to->flush(*links_, parts_.ring, parts_.log.reader(), now);
@@ -304,9 +313,9 @@ std::uint32_t Peers::do_work(Nanos now) {
           "wal_read_failed", {{"group", parts_.context.options.id}, {"for", to->peer()}, {"detail", why}});
       if (to->read_damage()) parts_.context.report_damage(why);
     }
+    senders_idle_ = senders_idle_ && to->idle();
   }
-  drop_slow_link(now);
-  return work + links_->do_work(now);
+  return work;
 }
 
 // Disconnects a slow peer before its pinned frames block the Raft group.

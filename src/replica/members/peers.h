@@ -101,6 +101,7 @@ class Peers final : private peer::LinkHandler {
   [[nodiscard]] raft::Window window();
   [[nodiscard]] raft::Message with_window(raft::Message message);
   void report_freed_room();
+  std::uint32_t flush_senders(Nanos now);
   void drop_slow_link(Nanos now);
   [[nodiscard]] bool ending() const;
 
@@ -110,6 +111,7 @@ class Peers final : private peer::LinkHandler {
   const std::vector<peer::PeerAddress> configured_;
   std::unique_ptr<peer::Links> links_;
   std::vector<std::unique_ptr<PeerSender>> senders_;
+  bool senders_idle_ = true;  // see PeerSender::idle()
   PayloadParts long_entries_;
   bool frees_room_ = false;
   bool widened_ = false;  // connections to unlisted nodes are allowed
