@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "esc/base/crc32c.h"
+#include "esc/catalog/node_report.h"
 #include "esc/controller/authorization_lease.h"
 #include "host.h"
 
