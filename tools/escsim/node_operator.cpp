@@ -1,6 +1,7 @@
 #include "node_operator.h"
 
 #include <iterator>
+#include <string_view>
 
 namespace esc::escsim {
 namespace {
@@ -52,6 +53,9 @@ void NodeOperator::ask(std::int8_t action, std::uint32_t node) {
     if (body == nullptr) return;
     const Reply<wire::AlterNodesResponse> answer(*body, kAlterNodesVersion);
     if (!answer) return world_.model.fail(name_ + ": malformed response");
+    // A new cluster of nine nodes rejects additions until the planner has placed its initial Raft groups.
+    if (world_.scenario.scaled() && std::string_view(answer->error_message).contains("is on all nodes"))
+      return;
     answered(action, node, answer->error_code);
   });
 }
