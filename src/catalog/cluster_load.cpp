@@ -38,6 +38,17 @@ std::ptrdiff_t GroupLoad::in_rack_of(const NodeLoad& node, const NodeLoad* ignor
       nodes, [&](const NodeLoad* each) { return each != ignored && each->rack == node.rack; });
 }
 
+bool Transfer::can_move() const {
+  return !to->stalls && !group->is_on(*to) && group->fits_on(*to) &&
+         group->in_rack_of(*to, from) <= group->in_rack_of(*from, from);
+}
+
+double Transfer::load_gain() const {
+  const double leaves = group->weight_on(*from);
+  const double arrives = group->weight_on(*to);
+  return leaves * (2 * from->load - leaves) - arrives * (2 * to->load + arrives);
+}
+
 ClusterLoad::ClusterLoad(const Catalog& catalog, const NodeOptions& options, const ClusterReports& reports) {
   add_nodes(catalog, options, reports);
   const RaftGroupId end = std::max(RaftGroupId(group_count(catalog, options).groups), catalog.groups_used());
@@ -121,6 +132,12 @@ void ClusterLoad::add_loads() {
       node->receives = group.leader->sends = true;
     }
   }
+}
+
+double ClusterLoad::mean_load() const {
+  double mean = 0;
+  for (const NodeLoad* const node : usable_) mean += node->load / static_cast<double>(usable_.size());
+  return mean;
 }
 
 // A voter needs no copy. A former replica delays the move until its node has deleted it.

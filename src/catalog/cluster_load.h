@@ -40,6 +40,8 @@ struct GroupLoad {
   std::uint32_t partitions = 0;          // without those of internal topics
   std::size_t wanted = 0;                // the number of replicas
   bool reserved = false;                 // see is_reserved()
+  bool rests = false;                    // an operator has recently moved it
+  bool keeps_leader = false;             // the planner may not choose another preferred leader
   std::int64_t bytes = 0;
   // The records that the partitions are expected to get, so that a cluster with little data is even too.
   double expected_bytes = 0;
@@ -61,6 +63,18 @@ struct GroupLoad {
   [[nodiscard]] std::ptrdiff_t in_rack_of(const NodeLoad& node, const NodeLoad* ignored = nullptr) const;
 };
 
+// Passes the replica or the leadership of a Raft group from one node to another.
+struct Transfer {
+  GroupLoad* group = nullptr;
+  NodeLoad* from = nullptr;
+  NodeLoad* to = nullptr;
+
+  // Returns true if a move of the replica is possible and does not worsen the racks.
+  [[nodiscard]] bool can_move() const;
+  // Returns how much a move of the replica lowers the sum of the squares of the loads.
+  [[nodiscard]] double load_gain() const;
+};
+
 class ClusterLoad {
  public:
   // The arguments must outlive the object.
@@ -71,6 +85,8 @@ class ClusterLoad {
   [[nodiscard]] std::map<NodeId, NodeLoad>& nodes() { return nodes_; }
   [[nodiscard]] std::vector<GroupLoad>& groups() { return groups_; }
   [[nodiscard]] const NodeSet& usable() const { return usable_; }
+  // Returns the mean of the usable nodes.
+  [[nodiscard]] double mean_load() const;
 
   // Returns the best node to take the place of `replaced`, or for an additional replica if that is null.
   // Returns null if no node can.

@@ -9,6 +9,7 @@
 #include "esc/catalog/placement.h"
 #include "esc/catalog/replication_factor.h"
 #include "esc/catalog/splits.h"
+#include "leader_search.h"
 #include "load_search.h"
 
 namespace esc::catalog {
@@ -101,6 +102,11 @@ class Planner::Pass {
                   named(group) + " moves to nodes " + ids + " (" + std::string(to_string(reason)) + ")");
   }
 
+  bool submit_move(const Transfer& move, MoveReason reason) {
+    replace_node(*move.group, move.from, move.to);
+    return submit_move(*move.group, reason);
+  }
+
   // Returns true if every pass has seen the condition for long enough.
   bool has_lasted(Condition condition, std::uint64_t instance, Nanos at_least = 0) {
     const auto known = planner_.since_.find({condition, instance});
@@ -172,7 +178,10 @@ class Planner::Pass {
           has_lasted(Condition::node_down, id.value()))
         failed_.push_back(&node);
     }
-    for (const GroupLoad& group : groups()) {
+    for (GroupLoad& group : groups()) {
+      group.rests = rests(group);
+      group.keeps_leader = group.rests || is_on_all_nodes(catalog_, group.id) ||
+                           catalog_.leader_preference(group.id) != nullptr;
       const bool lags =
           group.led != nullptr && !group.moving() && group.led->in_sync.size() < group.nodes.size();
       if (lags && has_lasted(Condition::replica_lags, group.id.value())) lagging_.insert(group.id);
@@ -427,7 +436,7 @@ class Planner::Pass {
 
   bool spread_over_racks() {
     for (GroupLoad& group : groups()) {
-      if (factor_ == 0 || group.moving() || rests(group)) continue;
+      if (factor_ == 0 || group.moving() || group.rests) continue;
       NodeLoad* const crowded = std::ranges::max(group.nodes, {}, [&](const NodeLoad* node) {
         return std::pair(group.in_rack_of(*node), node->load);
       });
@@ -435,8 +444,7 @@ class Planner::Pass {
       if (target == nullptr || target->stalls ||
           group.in_rack_of(*target, crowded) >= group.in_rack_of(*crowded, crowded))
         continue;
-      replace_node(group, crowded, target);
-      return submit_move(group, MoveReason::rack);
+      return submit_move({&group, crowded, target}, MoveReason::rack);
     }
     return false;
   }
@@ -444,27 +452,22 @@ class Planner::Pass {
   bool even_out() {
     if (factor_ == 0) return false;
     if (sizes_are_outdated()) return true;
-    const LoadFindings found =
-        even_out_load(*cluster_, [this](const GroupLoad& group) { return !rests(group); });
-    if (const auto& move = found.move) {
-      replace_node(*move->group, move->from, move->to);
-      return submit_move(*move->group, MoveReason::balance);
-    }
+    const LoadFindings found = even_out_load(*cluster_);
+    if (found.move) return submit_move(*found.move, MoveReason::balance);
     if (std::ranges::any_of(groups(), &GroupLoad::moving)) return true;
     if (const GroupLoad* const group = found.delayed) {
-      wait_for(named(*group) + (rests(*group) ? " stays for a while after a manual move"
-                                              : " waits for the deletion of a former replica"));
-      if (!rests(*group)) return true;
+      wait_for(named(*group) + (group->rests ? " stays for a while after a manual move"
+                                             : " waits for the deletion of a former replica"));
+      if (!group->rests) return true;
     } else {
       too_large_ = found.too_large;
     }
-    const auto lead = even_out_leaders(*cluster_, [this](const GroupLoad& group) {
-      return !is_on_all_nodes(catalog_, group.id) && !rests(group) &&
-             catalog_.leader_preference(group.id) == nullptr;
-    });
-    if (!lead) return false;
-    std::iter_swap(lead->group->nodes.begin(), std::ranges::find(lead->group->nodes, lead->to));
-    return submit_move(*lead->group, MoveReason::leader);
+    if (const auto lead = even_out_leaders(*cluster_)) {
+      std::iter_swap(lead->group->nodes.begin(), std::ranges::find(lead->group->nodes, lead->to));
+      return submit_move(*lead->group, MoveReason::leader);
+    }
+    const auto move = move_for_leadership(*cluster_);
+    return move && submit_move(*move, MoveReason::leader);
   }
 
   [[nodiscard]] bool exceeds_disks(const GroupLoad& group) const {

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <numeric>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -150,6 +151,14 @@ class PlannedCluster {
   [[nodiscard]] Nodes placed(RaftGroupId id) const {
     return is_on_all_nodes(catalog, id) ? replicas_of(catalog, listed_nodes(catalog, options), id)
                                         : catalog.placement(id)->nodes;
+  }
+  // Returns the preferred leaders of the Raft groups that are not reserved for coordinators.
+  [[nodiscard]] std::set<NodeId> leaders() const {
+    std::set<NodeId> nodes;
+    for (const RaftGroupId id : groups()) {
+      if (!is_reserved(catalog, options, id)) nodes.insert(placed(id).front());
+    }
+    return nodes;
   }
   [[nodiscard]] bool has(RaftGroupId id, NodeId node) const {
     return std::ranges::count(voters_[id.value()], node) > 0;

@@ -233,13 +233,61 @@ TEST_F(PlanningInRacks, nine_nodes_store_a_third_each_and_only_that_is_copied) {
   const std::uint64_t total = 36 * 8 * kGiB;
   EXPECT_EQ(copied_bytes, 2 * total);
   EXPECT_EQ(groups().size(), 12U);
-  std::set<NodeId> leaders;
-  for (RaftGroupId id(3); id.value() < 12; ++id) {
-    leaders.insert(placed(id).front());
-    EXPECT_EQ(bytes(id), total / 9);
-  }
-  EXPECT_EQ(leaders.size(), 9U);
+  for (RaftGroupId id(3); id.value() < 12; ++id) EXPECT_EQ(bytes(id), total / 9);
+  EXPECT_EQ(leaders().size(), 9U);
   for (const auto& [id, machine] : machines) EXPECT_EQ(bytes_on(id), total / 3);
+}
+
+TEST_F(PlanningInRacks, three_nodes_that_share_only_two_raft_groups_get_a_third_to_lead) {
+  grow_to(9);
+  options.balances = false;
+  const std::vector<std::vector<std::uint32_t>> placements = {
+      {5, 9, 7}, {7, 5, 9}, {2, 6, 1}, {6, 4, 8}, {3, 4, 2}, {8, 3, 1}, {1, 3, 2}, {4, 2, 6}, {4, 8, 6}};
+  RaftGroupId id(3);
+  for (const std::vector<std::uint32_t>& numbers : placements) {
+    ASSERT_EQ(submit(MoveReplicas{id, Nodes(numbers.begin(), numbers.end())}), Code::none);
+    ++id;
+  }
+  // With these sizes, the load gives no reason for a move.
+  const std::array<std::uint64_t, 9> sizes = {3, 3, 2, 2, 2, 3, 1, 1, 1};
+  for (const PartitionAssignment& partition : catalog.find("orders")->partitions)
+    partition_bytes[partition.id] = sizes.at(partition.group.value() - 3) * 8 * kGiB;
+  settle(3600 * kSecond);
+  options.balances = true;
+  EXPECT_EQ(settle().activity, "");
+  ASSERT_FALSE(steps.empty());
+  EXPECT_TRUE(steps.front().contains("(leader balance)")) << steps.front();
+  EXPECT_EQ(leaders().size(), 9U);
+  EXPECT_EQ(groups().size(), 12U);
+}
+
+// The sizes and places of the Raft groups depend on how far the planner gets between two additions.
+TEST(PlanningOfGrowth, gives_each_of_nine_nodes_a_raft_group_to_lead_at_any_pace) {
+  for (std::uint64_t seed = 401; seed <= 430 && !HasFailure();
+       ++seed) {  // 407 must give up a leadership for a while
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    Prng prng(seed);
+    PlannedCluster cluster(3, 3);
+    cluster.create("orders", 18);
+    for (auto& [id, bytes] : cluster.partition_bytes) bytes = prng.below(kMiB);
+    ASSERT_EQ(cluster.set_factor(3), Code::none);
+    while (cluster.machines.size() < 9) {
+      cluster.add_node();
+      for (std::uint64_t rounds = prng.below(12); rounds > 0; --rounds) {
+        cluster.plan();
+        cluster.advance();
+      }
+    }
+    cluster.settle();
+    EXPECT_EQ(cluster.groups().size(), 12U);
+    EXPECT_EQ(cluster.leaders().size(), 9U);
+    for (const auto& [node, machine] : cluster.machines) {
+      std::uint32_t partitions = 0;
+      for (const RaftGroupId id : cluster.groups())
+        partitions += cluster.has(id, node) ? cluster.catalog.contents(id).partitions : 0;
+      EXPECT_LE(partitions, 0.4 * 18) << "node " << node.value();
+    }
+  }
 }
 
 TEST_F(Planning, a_node_receives_and_sends_one_balancing_copy_at_a_time) {

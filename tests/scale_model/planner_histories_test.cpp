@@ -132,6 +132,14 @@ class History {
     }
     if (nodes().size() <= replication_factor(cluster_.catalog)) return;
     EXPECT_GE(cluster_.groups().size(), nodes().size() + (nodes().size() >= 5 ? 3 : 0));
+    double largest = 0;
+    for (const auto& [id, share] : shares)
+      largest = std::max(largest, share / all_shares * static_cast<double>(kGiB * nodes().size()) +
+                                      static_cast<double>(cluster_.bytes(id)));
+    for (const NodeRecord& node : nodes()) {
+      EXPECT_TRUE(cluster_.leaders().contains(node.node) || use(node) + largest > 1.2 * mean)
+          << "node " << node.node.value() << " has room for a Raft group to lead";
+    }
     // Partitions that cannot be divided loosen the bound.
     for (const auto& [rack, each] : uses) {
       EXPECT_LE(std::ranges::max(each) - std::ranges::min(each), 0.2 * mean + 5.0 * kGiB) << "rack " << rack;
