@@ -59,6 +59,7 @@ void Host::observe_lease() {
 void Host::observe_catalog() {
   const broker::ClusterView& cluster = shards().front()->broker().context().cluster();
   const Index index = cluster.catalog().applied();
+  world_.catalogs.add_draining(cluster.catalog());
   if (index > world_.catalogs.newest()) check_removed_nodes(world_.model, cluster.catalog());
   if (std::exchange(catalog_seen_.index, index) != index && !cluster.catalog().placements().empty() &&
       !world_.catalogs.add(cluster.catalog()))

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 
 #include "esc/base/units.h"
 #include "esc/catalog/catalog.h"
@@ -19,10 +20,15 @@ class CatalogHistory {
   void add_applied_by_leader(Index index, Nanos now);
   // Returns the highest index that a leader had applied before that time.
   [[nodiscard]] Index applied_before(Nanos time) const;
+  void add_draining(const catalog::Catalog& catalog) {
+    drained_.insert(catalog.draining().begin(), catalog.draining().end());
+  }
+  [[nodiscard]] bool was_draining(NodeId node) const { return drained_.contains(node); }
 
  private:
   std::map<Index, std::uint32_t> checksums_;
   std::map<Nanos, Index> applied_;
+  std::set<NodeId> drained_;
 };
 
 }  // namespace esc::escsim

@@ -54,7 +54,9 @@ void NodeOperator::ask(std::int8_t action, std::uint32_t node) {
     const Reply<wire::AlterNodesResponse> answer(*body, kAlterNodesVersion);
     if (!answer) return world_.model.fail(name_ + ": malformed response");
     // A new cluster of nine nodes rejects additions until the planner has placed its initial Raft groups.
-    if (world_.scenario.scaled() && std::string_view(answer->error_message).contains("is on all nodes"))
+    // A drain ends only after that, so the rejection of a drained node is a failure.
+    if (world_.scenario.scaled() && !world_.catalogs.was_draining(NodeId(node)) &&
+        std::string_view(answer->error_message).contains("is on all nodes"))
       return;
     answered(action, node, answer->error_code);
   });
