@@ -59,7 +59,7 @@ void append_directly_and_cut_power(Scenario& s) {
 }
 
 void expire_by_own_clock(shard::ShardOptions& options) {
-  options.group.replica_injected_bug = replica::InjectedBug::own_clock_expires;
+  switch_on(options, replica::InjectedBug::own_clock_expires);
 }
 
 void keep_a_diary(Scenario& s) {
@@ -256,62 +256,51 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
     {"learner_counted", "learners count for commits", 60,
      [](shard::ShardOptions& options) { options.group.injected_bug = raft::InjectedBug::learner_counted; }},
     {"incarnation_ignored", "responses count regardless of the sender's incarnation", 1200,
-     [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::incarnation_ignored;
-     }},
+     [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::incarnation_ignored); }},
     {"blank_disk_is_member", "a blank disk votes under its old id at once", 150,
-     [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::blank_disk_is_member;
-     }},
+     [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::blank_disk_is_member); }},
     {"frame_durable_when_submitted", "a frame counts as durable when its write begins", 60,
      [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::frame_durable_when_submitted;
+       switch_on(options, replica::InjectedBug::frame_durable_when_submitted);
      }},
     {"hard_state_not_written", "term and vote are never written", 60,
-     [](shard::ShardOptions&
-            options) { options.group.replica_injected_bug = replica::InjectedBug::hard_state_not_written; }},
+     [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::hard_state_not_written); }},
     {.name = "leads_before_noop",
      .what = "a new leader assigns offsets before its no-op is applied",
      .seeds = 200,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.group.replica_injected_bug = replica::InjectedBug::leads_before_noop;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::leads_before_noop); },
      .age = Age::newest},
     {"waiters_done_at_step_down", "producers are acknowledged when leadership is lost", 60,
      [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::waiters_done_at_step_down;
+       switch_on(options, replica::InjectedBug::waiters_done_at_step_down);
      }},
     {"replay_applies_uncommitted", "a restart treats every durable entry as committed", 100,
      [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::replay_applies_uncommitted;
+       switch_on(options, replica::InjectedBug::replay_applies_uncommitted);
      }},
     {"checkpoint_past_durable", "a checkpoint covers entries that are not durable in the local WAL", 900,
-     [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::checkpoint_past_durable;
-     },
+     [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::checkpoint_past_durable); },
      "older than the data directory"},
     {"checkpoint_without_sync", "segment files are not synced before the checkpoint", 100,
-     [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::checkpoint_without_sync;
-     },
+     [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::checkpoint_without_sync); },
      "the checkpoint expects"},
     {"offsets_kept_at_step_down", "offsets of uncommitted records are not rolled back", 100,
      [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::offsets_kept_at_step_down;
+       switch_on(options, replica::InjectedBug::offsets_kept_at_step_down);
      },
      "record.partition == nullptr"},
     {"producers_not_in_checkpoint", "restarts and snapshots forget idempotent producers", 300,
      [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::producers_not_in_checkpoint;
+       switch_on(options, replica::InjectedBug::producers_not_in_checkpoint);
      }},
     {"duplicate_without_commit", "a repeated batch is acknowledged before its original is committed", 250,
      [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::duplicate_without_commit;
+       switch_on(options, replica::InjectedBug::duplicate_without_commit);
      }},
     {"producers_kept_at_step_down", "batches lost with leadership still count as seen", 900,
      [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::producers_kept_at_step_down;
+       switch_on(options, replica::InjectedBug::producers_kept_at_step_down);
      }},
     {"vote_not_repeated", "WAL frames written after a vote omit the vote", 60,
      [](shard::ShardOptions& options) {
@@ -328,46 +317,34 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      }},
     {"damage_keeps_incarnation", "a replica keeps its incarnation after it quarantines damaged data", 100,
      [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::damage_keeps_incarnation;
+       switch_on(options, replica::InjectedBug::damage_keeps_incarnation);
      }},
     {"watermark_early", "frames in flight are recorded as durable", 200,
      [](shard::ShardOptions& options) { options.group.wal.injected_bug = wal::InjectedBug::watermark_early; },
      "was durable; nothing has been changed"},
     {"event_ids_not_in_checkpoint", "event ids are forgotten with every restart and snapshot", 200,
      [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::event_ids_not_in_checkpoint;
+       switch_on(options, replica::InjectedBug::event_ids_not_in_checkpoint);
      }},
     {"event_id_without_commit", "a duplicate is acknowledged before its original is committed", 200,
-     [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::event_id_without_commit;
-     }},
+     [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::event_id_without_commit); }},
     {"produce_without_commit", "records are acknowledged when they are appended, before the commit", 60,
-     [](shard::ShardOptions& options) {
-       options.broker.injected_bug = broker::InjectedBug::produce_without_commit;
-     }},
+     [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::produce_without_commit); }},
     {"groups_not_saved", "consumer groups are left out of checkpoints", 60,
      [](shard::ShardOptions&
             options) { options.broker.groups_options.injected_bug = coord::InjectedBug::groups_not_saved; }},
     {"nodes_changed_early", "a membership change is acknowledged when it is proposed", 60,
-     [](shard::ShardOptions& options) {
-       options.broker.controller_bug = controller::InjectedBug::nodes_changed_early;
-     }},
+     [](shard::ShardOptions& options) { switch_on(options, controller::InjectedBug::nodes_changed_early); }},
     {"deleted_partitions_stay", "Raft groups keep the partitions of a deleted topic", 60,
-     [](shard::ShardOptions& options) {
-       options.broker.injected_bug = broker::InjectedBug::deleted_partitions_stay;
-     },
+     [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::deleted_partitions_stay); },
      "of a deleted topic are still there"},
     {"fetch_parts_overlap", "one partition's records are read over the end of another's", 30,
-     [](shard::ShardOptions& options) {
-       options.broker.injected_bug = broker::InjectedBug::fetch_parts_overlap;
-     }},
+     [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::fetch_parts_overlap); }},
     {.name = "session_misses_change",
      .what = "a fetch session is not notified of changes to one partition",
      .seeds = 30,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::session_misses_change;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::session_misses_change); },
      .sign = "stale high watermark",
      .surround = [](Scenario& s) { s.fetch_sessions = true; }},
     {"sync_before_commit", "an assignment is handed out before it is committed", 150,
@@ -379,9 +356,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
        options.broker.groups_options.injected_bug = coord::InjectedBug::generation_not_fenced;
      }},
     {"old_copy_is_member", "a replica restored from an old copy participates as if it were current", 400,
-     [](shard::ShardOptions& options) {
-       options.group.replica_injected_bug = replica::InjectedBug::old_copy_is_member;
-     },
+     [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::old_copy_is_member); },
      "still has damaged data"},
     {.name = "own_clock_expires",
      .what = "event ids expire by the leader's clock alone",
@@ -398,9 +373,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .what = "append times come from the leader's clock alone",
      .seeds = 100,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.group.replica_injected_bug = replica::InjectedBug::own_clock_stamps;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::own_clock_stamps); },
      .nodes = 3,
      .surround = keep_a_diary},
     {.name = "own_clock_deletes",
@@ -417,9 +390,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .what = "record timestamps are validated against the leader's clock alone",
      .seeds = 100,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::own_clock_decides;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::own_clock_decides); },
      .nodes = 3,
      .surround =
          [](Scenario& s) {
@@ -430,9 +401,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .what = "a copy taken from a running node is treated as its newest data",
      .seeds = 100,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.group.replica_injected_bug = replica::InjectedBug::renewals_ignored;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::renewals_ignored); },
      .sign = "still has damaged data",
      .nodes = 3,
      .surround =
@@ -449,7 +418,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 60,
      .apply =
          [](shard::ShardOptions& options) {
-           options.group.replica_injected_bug = replica::InjectedBug::compaction_not_reported;
+           switch_on(options, replica::InjectedBug::compaction_not_reported);
          },
      .sign = "did not end",  // a returning node never catches up
      .nodes = 3,
@@ -459,7 +428,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 400,
      .apply =
          [](shard::ShardOptions& options) {
-           options.group.replica_injected_bug = replica::InjectedBug::lagging_follower_serves;
+           switch_on(options, replica::InjectedBug::lagging_follower_serves);
          },
      .nodes = 3,
      .surround = interrupt_copies,
@@ -469,7 +438,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 50,
      .apply =
          [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::any_report_names_leader;
+           switch_on(options, broker::InjectedBug::any_report_names_leader);
          },
      .nodes = 3},
     {.name = "log_start_not_told",
@@ -477,7 +446,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 400,
      .apply =
          [](shard::ShardOptions& options) {
-           options.group.replica_injected_bug = replica::InjectedBug::log_start_not_reported;
+           switch_on(options, replica::InjectedBug::log_start_not_reported);
          },
      .sign = "differs at node",
      .nodes = 3,
@@ -486,9 +455,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .what = "a checkpoint that failed on a full disk counts as written",
      .seeds = 60,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.group.replica_injected_bug = replica::InjectedBug::full_disk_forgets;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::full_disk_forgets); },
      .sign = "neither in the WAL nor in the checkpoint",
      .nodes = 1,
      .surround =
@@ -506,7 +473,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 60,
      .apply =
          [](shard::ShardOptions& options) {
-           options.group.replica_injected_bug = replica::InjectedBug::checkpoint_past_deferred;
+           switch_on(options, replica::InjectedBug::checkpoint_past_deferred);
          },
      .nodes = 1,
      .surround = defer_and_cut_power},
@@ -524,7 +491,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 400,
      .apply =
          [](shard::ShardOptions& options) {
-           options.broker.controller_bug = controller::InjectedBug::last_change_forgotten;
+           switch_on(options, controller::InjectedBug::last_change_forgotten);
          },
      .surround = lose_offices},
     {.name = "forced_start_loses",
@@ -541,9 +508,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .what = "the five-second authorization lease starts at the leader's response instead of the request",
      .seeds = 60,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::lease_from_response;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::lease_from_response); },
      .nodes = 3,
      .age = Age::secured,
      .surround = change_permissions},
@@ -551,26 +516,21 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .what = "a revocation is acknowledged while nodes may still use the old permission",
      .seeds = 200,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.broker.controller_bug = controller::InjectedBug::revoked_early;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, controller::InjectedBug::revoked_early); },
      .nodes = 3,
      .age = Age::secured,
      .surround = change_permissions},
     {.name = "old_rights_stay",
      .what = "a permission outlives the ACL that granted it",
      .seeds = 30,
-     .apply =
-         [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::old_acls_stay;
-         },
+     .apply = [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::old_acls_stay); },
      .age = Age::secured},
     {.name = "added_group_uninformed",
      .what = "a Raft group that opens at run time does not get its initial voters",
      .seeds = 20,
      .apply =
          [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::added_group_uninformed;
+           switch_on(options, broker::InjectedBug::added_group_uninformed);
          },
      .sign = "Raft group 1: not every node is a voter",
      .surround = only_add_group},
@@ -579,7 +539,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 100,
      .apply =
          [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::parked_fetch_unchecked;
+           switch_on(options, broker::InjectedBug::parked_fetch_unchecked);
          },
      .age = Age::secured,
      .surround = change_permissions},
@@ -587,32 +547,25 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .what = "an ALLOW ACL overrides a DENY ACL",
      .seeds = 30,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::allow_before_deny;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::allow_before_deny); },
      .age = Age::secured},
     {.name = "half_a_change",
      .what = "some ACLs are lost when several are created at once",
      .seeds = 30,
      .apply =
-         [](shard::ShardOptions& options) {
-           options.broker.controller_bug = controller::InjectedBug::half_a_change;
-         },
+         [](shard::ShardOptions& options) { switch_on(options, controller::InjectedBug::half_a_change); },
      .age = Age::secured},
     {.name = "nonce_by_suffix",
      .what = "SCRAM accepts a nonce that merely ends with the one that the server sent",
      .seeds = 30,
-     .apply =
-         [](shard::ShardOptions& options) {
-           options.broker.injected_bug = broker::InjectedBug::nonce_by_suffix;
-         },
+     .apply = [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::nonce_by_suffix); },
      .age = Age::secured},
     {.name = "level_raised_early",
      .what = "the feature level is raised before every node supports it",
      .seeds = 30,
      .apply =
          [](shard::ShardOptions& options) {
-           options.broker.controller_bug = controller::InjectedBug::level_raised_early;
+           switch_on(options, controller::InjectedBug::level_raised_early);
          },
      .age = Age::upgraded},
     of_transactions<txn::InjectedBug::end_before_commit>(

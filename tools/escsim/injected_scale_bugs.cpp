@@ -45,19 +45,18 @@ constexpr InjectedBug of_moves(std::string_view name, std::string_view what, std
 }
 
 template <auto kInjectedBug>
-constexpr InjectedBug of_splits(std::string_view name, std::string_view what, std::uint32_t seeds,
-                                std::string_view sign = {}, void (*surround)(Scenario&) = nullptr) {
-  InjectedBug injected_bug = of_moves<kInjectedBug>(name, what, seeds, sign, surround);
-  injected_bug.transactions = sign.empty();  // the other bugs need no transactions, which slow a seed down
-  injected_bug.age = Age::splits;
-  return injected_bug;
-}
-
-template <auto kInjectedBug>
 constexpr InjectedBug at_age(Age age, std::string_view name, std::string_view what, std::uint32_t seeds,
                              std::string_view sign, void (*surround)(Scenario&) = nullptr) {
   InjectedBug injected_bug = of_moves<kInjectedBug>(name, what, seeds, sign, surround);
   injected_bug.age = age;
+  return injected_bug;
+}
+
+template <auto kInjectedBug>
+constexpr InjectedBug of_splits(std::string_view name, std::string_view what, std::uint32_t seeds,
+                                std::string_view sign = {}, void (*surround)(Scenario&) = nullptr) {
+  InjectedBug injected_bug = at_age<kInjectedBug>(Age::splits, name, what, seeds, sign, surround);
+  injected_bug.transactions = sign.empty();  // the other bugs need no transactions, which slow a seed down
   return injected_bug;
 }
 
