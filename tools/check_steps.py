@@ -9,6 +9,7 @@ The last line is 'N passed, N failed, N skipped'. The exit code is 0 if everythi
 """
 
 import argparse
+import re
 import signal
 import subprocess
 import sys
@@ -31,7 +32,9 @@ SLOWNESS_LONG = 16
 
 E2E_JOBS = min(2 * JOBS + 1, 8)   # end-to-end tests at a time: they wait five times as long as they compute
 STRESS_ROUNDS = 20
-OLDER = ("operate/", "upgrade/", "upgrade_scale_out/")   # end-to-end tests that need earlier releases; operate builds the package, too
+# These end-to-end suites need earlier releases, so they run in the package step.
+OLDER = [f"{suite.stem}/" for suite in sorted((ROOT / "tests/e2e/suites").glob("*.py"))
+         if re.search(r"\breleased\(|_last_release\(", suite.read_text())]
 RULES = ("tools/check_layers.py", "tools/check_format.py", "tools/check_layers_test.py", "tools/check_run_test.py", "tools/changes_test.py",
          "tools/run_test_test.py")
 
