@@ -4,10 +4,12 @@
 #include <algorithm>
 #include <cmath>
 #include <thread>
+#include <utility>
 
 #include "canary.h"
 #include "commands.h"
 #include "esc/base/moment.h"
+#include "esc/base/placement.h"
 #include "esc/base/quantity.h"
 #include "esc/client/latency_json.h"
 #include "json.h"
@@ -84,8 +86,7 @@ std::string election_reason(const ClusterReport& report, std::size_t group, cons
   const GroupReport& lead = leader.groups[group];
   const std::int32_t before = lead.previous_leader;
   if (before < 0 && leader.uptime_ms - lead.elected_ms < 5000) return "cluster startup";
-  constexpr std::int64_t kChildTermMin = 1 << 16;  // a split raises the child's term by this much
-  if (before < 0) return lead.term > kChildTermMin ? "split" : "node startup";
+  if (before < 0) return std::cmp_greater(lead.term, kChildTermsAhead) ? "split" : "node startup";
   if (before == leader.id) return "re-elected after losing its quorum";
   const NodeReport* old = find_node(report, before);
   if (old == nullptr || !old->answered()) return fmt::format("node {} is unreachable", before);

@@ -15,6 +15,10 @@ namespace esc {
 
 inline constexpr FeatureLevel kLevelOfPlacements{4};
 
+// A split raises the term of its child by this much. Nodes with an old catalog advertise the parent's later
+// terms as the leader epoch, and Java clients ignore a lower epoch.
+inline constexpr std::uint64_t kChildTermsAhead = 1 << 16;
+
 // A committed configuration without learners, as the leader of the Raft group reported it. It is usually the
 // one with which the last move ended.
 struct SettledMembers {

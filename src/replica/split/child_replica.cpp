@@ -6,14 +6,11 @@
 #include "../log/state_format.h"
 #include "../members/incarnation_file.h"
 #include "../paths.h"
+#include "esc/base/placement.h"
 #include "esc/replica/absent_replica.h"
 
 namespace esc::replica {
 namespace {
-
-// Nodes with an old catalog advertise the parent's later terms as the leader epoch, and Java clients ignore a
-// lower epoch.
-constexpr std::uint64_t kChildTermsAhead = 1 << 16;
 
 Result<Checkpoint> checkpoint_of_split(io::Files& files, const RaftGroupOptions& parent, RaftGroupId child) {
   const std::string path = Checkpointer::path(parent.data_directory);
