@@ -143,6 +143,9 @@ def a_cluster_without_a_factor_gets_one_and_rebuilds_a_dead_node(context: Contex
     esctl("config", "remove", "balance")
     check_equal([len(group["nodes"]) for group in balanced_groups(cluster, esctl)], [5] * 3 + [3] * 5, "the replicas of each Raft group")
     esctl("topic", "create", "later", "-r", "3")
+    with cluster[1].connect() as client:
+        asked = {"resources": [{"type": 4, "name": "1", "keys": ["default.replication.factor"]}]}
+        check_equal(client.call("DescribeConfigs", 4, asked)["results"][0]["configs"][0]["value"], "3", "the factor that Kafka tools see")
     esctl.fails(FAILURE, "this cluster has 5 nodes", "topic", "create", "six", "-r", "6")
     esctl.fails(FAILURE, "gives this Raft group 3 replicas", "cluster", "move", "4", "--all")
 
