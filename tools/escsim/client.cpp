@@ -104,7 +104,8 @@ Client::Source Client::choose_source(std::int32_t partition) {
   if (!world_.scenario.racks || prng_.chance(1, 3)) return {.node = leader, .rack = {}};
   const NodeId any(static_cast<std::uint32_t>(prng_.between(1, world_.scenario.nodes)));
   const NodeId node = prng_.chance(1, 4) ? leader : any;
-  return {.node = node, .rack = rack_of(world_.scenario, any.value()), .any_replica = node == any};
+  const std::string rack = rack_of(world_.scenario, any.value());
+  return {.node = node, .rack = rack, .any_replica = rack_of(world_.scenario, node.value()) == rack};
 }
 
 bool Client::led_together(std::int32_t partition, std::int32_t other) const {
