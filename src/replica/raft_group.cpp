@@ -299,7 +299,7 @@ bool RaftGroup::obsolete() const {
   if (parts_->context.is_injected(InjectedBug::old_report_deletes))
     return !placement.includes(core().node()) &&
            std::ranges::count(placement.settled.incarnations, incarnation().value()) == 0;
-  return unwanted && is_dispensable(core(), incarnation(), placement.settled);
+  return unwanted && is_dispensable(core(), incarnation(), placement);
 }
 
 bool RaftGroup::abandoned() const {

@@ -15,7 +15,7 @@ namespace esc::replica {
 // may be outdated. A replica becomes a voter only after it has stored the entry that adds it, so its own Raft
 // log then has a newer configuration.
 [[nodiscard]] bool is_dispensable(const raft::Core& core, raft::Incarnation incarnation,
-                                  const SettledMembers& settled);
+                                  const Placement& placement);
 
 // Returns true if the settled members belong to a history that a forced reconfiguration began without this
 // replica. The replica may then have the only copy of acknowledged records.
