@@ -48,7 +48,9 @@ Nanos AclAdministrator::work(Nanos now) {
   if (prepared_ < kPreparations) {
     prepare();
   } else if (stopping()) {
-    // The last word must be his own.
+    // A connection from before a power failure would lose the request, and each loss costs kChangeLost.
+    if (!std::exchange(reconnected_, true)) close_links();
+    // A lost request must not take effect after the final ones.
     const Nanos lost_at = std::max(gift_lost_at_, taking_lost_at_);
     if (lost_at != 0 && now < lost_at + kChangeLost) return lost_at + kChangeLost;
     give(static_cast<Way>(restored_), [this](ErrorCode code) {

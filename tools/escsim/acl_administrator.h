@@ -54,6 +54,7 @@ class AclAdministrator final : public Client {
   Way way_ = Way::deletion;
   bool taking_ = false;  // asked for, and not answered yet: it is asked for again
   bool has_taken_ = false;
+  bool reconnected_ = false;
   std::string password_;  // that the guest's user has, or is getting
   std::uint32_t passwords_ = 0;
   // When a change was last asked for whose answer is lost: it may come true later. 0: never.

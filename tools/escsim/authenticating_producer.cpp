@@ -149,13 +149,20 @@ void AuthenticatingProducer::evaluate(Nanos asked_at, std::string_view what) {
 
 // --- what he does -----------------------------------------------------------------------------------------
 
-// From all partitions that are led here; half of the time he waits for more than there is.
+std::vector<std::int32_t> AuthenticatingProducer::possibly_led_here() const {
+  std::vector<std::int32_t> partitions;
+  for (std::size_t i = 0; i < led_here_.size(); ++i) {
+    if (led_here_[i]) partitions.push_back(static_cast<std::int32_t>(i));
+  }
+  return partitions;
+}
+
+// Half of the requests wait for more data than the partitions have.
 void AuthenticatingProducer::read() {
   std::vector<wire::FetchRequest::Partition> wanted;
-  for (std::size_t i = 0; i < positions_.size(); ++i) {
-    if (!led_here_[i]) continue;
-    wanted.push_back({.partition = static_cast<std::int32_t>(i),
-                      .fetch_offset = positions_[i],
+  for (const std::int32_t partition : possibly_led_here()) {
+    wanted.push_back({.partition = partition,
+                      .fetch_offset = positions_[static_cast<std::size_t>(partition)],
                       .partition_max_bytes = kGuestBytes});
   }
   if (wanted.empty() || prng_.chance(1, 40)) {
@@ -196,9 +203,11 @@ void AuthenticatingProducer::on_read(Nanos asked_at, ByteView body) {
   }
 }
 
+// A node may lead only one of many partitions, so the choice is among those that have not been ruled out.
 void AuthenticatingProducer::write() {
-  const auto partition = static_cast<std::int32_t>(prng_.below(positions_.size()));
-  if (!led_here_[static_cast<std::size_t>(partition)]) return read();
+  const std::vector<std::int32_t> partitions = possibly_led_here();
+  if (partitions.empty()) return read();
+  const std::int32_t partition = partitions[prng_.below(partitions.size())];
   const Batch batch = make_batch(next_number_, {});
   asking_ = true;
   send_by(*link_, partition, batch.bytes,

@@ -41,6 +41,7 @@ class AuthenticatingProducer final : public Sender {
   void say(const std::string& message, std::function<void(std::string_view)> then);
   [[nodiscard]] std::string forge(std::string_view challenge) const;
   void on_authenticated();
+  [[nodiscard]] std::vector<std::int32_t> possibly_led_here() const;
   void read();
   void on_read(Nanos asked_at, ByteView body);
   void write();

@@ -53,6 +53,13 @@ void Client::run() {
   loop_->poll(std::min(next, loop_->now() + kIdle));
 }
 
+void Client::close_links() {
+  for (auto& [node, link] : std::exchange(links_, {})) {
+    link->close();
+    closing_.push_back(std::move(link));
+  }
+}
+
 bool Client::call_late(std::int32_t node, Nanos delay, std::function<void(KafkaLink&)> call) {
   const auto found = links_.find(node);
   if (found == links_.end() || found->second->dead() || found->second->waiting() > 0) return false;

@@ -80,6 +80,8 @@ class Client {
   void call_metadata(std::int16_t version, KafkaLink::ResponseHandler answer);
   [[nodiscard]] KafkaLink* any_link();
   [[nodiscard]] KafkaLink* link_to(std::int32_t node);
+  // The next request to each node then uses a new connection.
+  void close_links();
   // A request that the network holds up: the client gives up its connection to the node, and `call` uses it
   // after the delay. False: there is no idle connection.
   [[nodiscard]] bool call_late(std::int32_t node, Nanos delay, std::function<void(KafkaLink&)> call);
