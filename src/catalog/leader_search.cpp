@@ -10,11 +10,6 @@
 namespace esc::catalog {
 namespace {
 
-// Above these multiples of the mean load, disk space is more important than a leadership. They differ, so
-// that small changes in size do not reverse a move.
-constexpr double kTakesUpTo = 1.2;
-constexpr double kKeepsUpTo = 1.25;
-
 using Leaderships = std::map<NodeId, std::vector<GroupLoad*>>;
 
 Leaderships leaderships(ClusterLoad& cluster) {
@@ -38,16 +33,6 @@ bool match(const GroupLoad& group, Matching& matching, std::set<NodeId>& seen) {
     return true;
   }
   return false;
-}
-
-// Returns how many nodes can each lead a Raft group.
-std::size_t possible_leaders(ClusterLoad& cluster) {
-  Matching matching;
-  std::set<NodeId> seen;  // a node that has failed one search fails the next, until the matching changes
-  for (const GroupLoad& group : cluster.groups()) {
-    if (group.has_weight() && match(group, matching, seen)) seen.clear();
-  }
-  return matching.size();
 }
 
 // Returns the Raft groups whose leaders lead another one, or can get another one by a chain of transfers.
@@ -76,6 +61,15 @@ bool overloads(const ClusterLoad& cluster, const Transfer& move) {
 }
 
 }  // namespace
+
+std::size_t possible_leaders(ClusterLoad& cluster) {
+  Matching matching;
+  std::set<NodeId> seen;  // a node that has failed one search fails the next, until the matching changes
+  for (const GroupLoad& group : cluster.groups()) {
+    if (group.has_weight() && match(group, matching, seen)) seen.clear();
+  }
+  return matching.size();
+}
 
 // The two nodes may have no Raft group in common, so the search follows chains of Raft groups, breadth first.
 // It returns the last step of the chain.
@@ -119,13 +113,12 @@ std::optional<Transfer> move_for_leadership(ClusterLoad& cluster) {
   return best;
 }
 
-bool is_needed_for_leadership(ClusterLoad& cluster, const Transfer& move) {
-  if (move.from->load > kKeepsUpTo * cluster.mean_load()) return false;
+bool costs_a_leader(ClusterLoad& cluster, const Transfer& move, std::size_t leaders_before) {
   NodeLoad*& replica = *std::ranges::find(move.group->nodes, move.from);
   replica = move.to;
   const std::size_t after = possible_leaders(cluster);
   replica = move.from;
-  return after < possible_leaders(cluster);
+  return after < leaders_before;
 }
 
 }  // namespace esc::catalog

@@ -16,7 +16,8 @@ class LoadSearch {
   explicit LoadSearch(ClusterLoad& cluster)
       : cluster_(cluster),
         copying_(std::ranges::any_of(cluster.usable(), &NodeLoad::receives)),
-        mean_(cluster.mean_load()) {}
+        mean_(cluster.mean_load()),
+        leaders_(possible_leaders(cluster)) {}
 
   void consider(const Transfer& move) {
     const auto& [group, from, to] = move;
@@ -31,7 +32,8 @@ class LoadSearch {
       return;
     }
     if (result.move && move.load_gain() <= result.move->load_gain()) return;
-    if (is_needed_for_leadership(cluster_, move)) return consider_split(*group, gap);
+    if (from->load <= kKeepsUpTo * mean_ && costs_a_leader(cluster_, move, leaders_))
+      return consider_split(*group, gap);
     result.move = move;
   }
 
@@ -47,6 +49,7 @@ class LoadSearch {
   ClusterLoad& cluster_;
   bool copying_;
   double mean_;
+  std::size_t leaders_;
 };
 
 }  // namespace

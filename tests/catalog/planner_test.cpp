@@ -263,8 +263,8 @@ TEST_F(PlanningInRacks, three_nodes_that_share_only_two_raft_groups_get_a_third_
 
 // The sizes and places of the Raft groups depend on how far the planner gets between two additions.
 TEST(PlanningOfGrowth, gives_each_of_nine_nodes_a_raft_group_to_lead_at_any_pace) {
-  for (std::uint64_t seed = 401; seed <= 430 && !HasFailure();
-       ++seed) {  // 407 must give up a leadership for a while
+  // With seed 407, a node must give up its leadership for a while.
+  for (std::uint64_t seed = 401; seed <= 430 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Prng prng(seed);
     PlannedCluster cluster(3, 3);
