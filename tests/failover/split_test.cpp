@@ -106,6 +106,32 @@ class RaftGroupSplit : public ReplicaMove {
     EXPECT_GE(cluster().count_log(node(3), "snapshot_installed", "group=1"), 1U);
     EXPECT_EQ(cluster().count_log(node(3), "snapshot_fetch", "group=2"), 0U);
   }
+  // Node 3 begins a snapshot from after the split, and then gets the `split` entry from node 1's longer WAL.
+  void abandon_snapshot_and_apply_split() {
+    start_three([](const Host& host, shard::ShardOptions& options) {
+      options.group.retain_bytes = 16 * kKiB;
+      options.group.checkpoint_interval = host.number() == 1 ? 60 * kSecond : 200 * kMillisecond;
+    });
+    const PartitionId moved = node(3).group(group())->partitions().front()->id();
+    producer().stop();
+    begin_split();
+    node(3).crash(sim::CrashKind::power);
+    outrun_wal();
+    node(3).boot();
+    node(3).files().set_capacity(node(3).files().used_bytes());
+    cluster().run_until("the fetch fails",
+                        [this] { return cluster().count_log(node(3), "snapshot_given_up") > 0; });
+    ASSERT_EQ(node(3).group(group())->find(moved), nullptr);
+    node(2).crash(sim::CrashKind::power);
+    node(3).heal();
+    cluster().run_until("node 3 has the child", [this] { return node(3).group(kChild) != nullptr; });
+    ASSERT_EQ(cluster().count_log(node(3), "snapshot_installed", "group=1"), 0U);
+    node(2).boot();
+    await_split();
+    EXPECT_EQ(cluster().count_log(node(3), "group_split"), 1U);
+    EXPECT_NE(node(3).group(kChild)->find(moved), nullptr) << "the child lacks a partition";
+    EXPECT_GE(cluster().count_log(node(3), "snapshot_installed", "group=2"), 1U);
+  }
 };
 
 TEST_F(RaftGroupSplit, a_split_pauses_a_producer_for_less_than_600_ms) {
@@ -168,6 +194,15 @@ TEST_F(RaftGroupSplit, a_snapshot_does_not_skip_a_split_that_the_voter_has_store
 TEST_F(RaftGroupSplit, a_snapshot_that_skips_a_stored_split_is_detected) {
   expect_detection(replica::InjectedBug::snapshot_skips_split, "group_split",
                    [this] { store_split_and_fall_behind(); });
+}
+
+TEST_F(RaftGroupSplit, a_voter_that_has_deleted_a_partition_of_the_child_fetches_it_again) {
+  abandon_snapshot_and_apply_split();
+}
+
+TEST_F(RaftGroupSplit, a_child_that_starts_without_a_partition_is_detected) {
+  expect_detection(replica::InjectedBug::missing_partitions_unnoticed, "the child lacks a partition",
+                   [this] { abandon_snapshot_and_apply_split(); });
 }
 
 TEST_F(RaftGroupSplit, a_split_finishes_when_a_move_has_replaced_a_dead_voter_of_the_child) {

@@ -62,11 +62,12 @@ enum class InjectedBug : std::uint8_t {
   child_stays_awaited,           // does not record that the child has started, so that it can start again
   blank_child_beside_parent,     // creates a blank child before the parent has applied the split
   empty_child_has_new_incarnation,  // gives an empty child an incarnation that the split does not list
-  snapshot_skips_split,        // accepts a snapshot in place of a `split` entry that the replica has stored
-  child_renames_not_synced,    // does not sync the directories after passing the partitions to the child
-  child_forgets_producers,     // starts the child without the producers and transactions of its partitions
-  end_numbers_not_inherited,   // starts the child without the numbers of the parent's `end` messages
-  split_finished_by_majority,  // reports that a split may finish although a voter lacks the child's data
+  snapshot_skips_split,          // accepts a snapshot in place of a `split` entry that the replica has stored
+  child_renames_not_synced,      // does not sync the directories after passing the partitions to the child
+  child_forgets_producers,       // starts the child without the producers and transactions of its partitions
+  end_numbers_not_inherited,     // starts the child without the numbers of the parent's `end` messages
+  split_finished_by_majority,    // reports that a split may finish although a voter lacks the child's data
+  missing_partitions_unnoticed,  // creates a child with data although the parent has deleted some of it
 };
 
 }  // namespace esc::replica

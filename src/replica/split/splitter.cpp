@@ -85,7 +85,8 @@ void Splitter::apply() {
   const bool has_all = std::ranges::all_of(lineage.split.partitions, [this](PartitionId id) {
     return parts_.partitions.find(id) != nullptr && !parts_.partitions.is_being_deleted(id);
   });
-  if (is_voter_of_split()) lineage.pending = has_all ? PendingChild::full : PendingChild::empty;
+  const bool is_full = has_all || parts_.context.is_injected(InjectedBug::missing_partitions_unnoticed);
+  if (is_voter_of_split()) lineage.pending = is_full ? PendingChild::full : PendingChild::empty;
   if (lineage.pending != PendingChild::full) {
     for (const PartitionId id : std::exchange(lineage.split.partitions, {}))
       parts_.applier.delete_partition(id, lineage.split_index);
