@@ -54,6 +54,12 @@ def balanced_groups(cluster: Cluster, esctl: Esctl) -> list[Any]:
     return groups
 
 
+def described_factor(cluster: Cluster) -> str:
+    with cluster[1].connect() as client:
+        asked = {"resources": [{"type": 4, "name": "1", "keys": ["default.replication.factor"]}]}
+        return str(client.call("DescribeConfigs", 4, asked)["results"][0]["configs"][0]["value"])
+
+
 def transact(cluster: Cluster, committed: list[bytes], ended: threading.Event) -> None:
     """librdkafka writes each value to all partitions in one transaction, and aborts every fifth."""
     kafka = stock_client()
@@ -130,6 +136,15 @@ def a_cluster_grows_to_nine_nodes_and_shrinks_to_five_under_transactions(context
     context.note(f"{len(committed)} transactions; the fullest of nine nodes had {fullest} of {len(PARTITIONS)} partitions")
 
 
+@test()
+def kafka_tools_see_no_higher_factor_than_the_number_of_nodes(context: Context) -> None:
+    cluster = Cluster(context, tuning=STEADY)
+    esctl = operator(context, cluster.start())
+    esctl("config", "set", "default.replication.factor=5")
+    check_equal(esctl.json("balance")["replication_factor"], 5, "the factor of the cluster")
+    check_equal(described_factor(cluster), "3", "the factor that Kafka tools see")
+
+
 @test(timeout=600)
 def a_cluster_without_a_factor_gets_one_and_rebuilds_a_dead_node(context: Context) -> None:
     cluster, esctl = start(context)
@@ -143,9 +158,7 @@ def a_cluster_without_a_factor_gets_one_and_rebuilds_a_dead_node(context: Contex
     esctl("config", "remove", "balance")
     check_equal([len(group["nodes"]) for group in balanced_groups(cluster, esctl)], [5] * 3 + [3] * 5, "the replicas of each Raft group")
     esctl("topic", "create", "later", "-r", "3")
-    with cluster[1].connect() as client:
-        asked = {"resources": [{"type": 4, "name": "1", "keys": ["default.replication.factor"]}]}
-        check_equal(client.call("DescribeConfigs", 4, asked)["results"][0]["configs"][0]["value"], "3", "the factor that Kafka tools see")
+    check_equal(described_factor(cluster), "3", "the factor that Kafka tools see")
     esctl.fails(FAILURE, "this cluster has 5 nodes", "topic", "create", "six", "-r", "6")
     esctl.fails(FAILURE, "gives this Raft group 3 replicas", "cluster", "move", "4", "--all")
 
