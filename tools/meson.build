@@ -35,7 +35,7 @@ escsim_library_sources = files(
   'escsim/group_member.cpp', 'escsim/growth.cpp', 'escsim/authenticating_producer.cpp', 'escsim/host.cpp', 'escsim/idempotent_producer.cpp', 'escsim/compacted_producer.cpp', 'escsim/lag_watcher.cpp',
   'escsim/model.cpp', 'escsim/node_operator.cpp', 'escsim/acl_administrator.cpp', 'escsim/injected_bugs.cpp', 'escsim/producer.cpp',
   'escsim/report_checks.cpp', 'escsim/rot.cpp', 'escsim/scenario.cpp',
-  'escsim/catalog_checks.cpp', 'escsim/injected_scale_bugs.cpp', 'escsim/move_checks.cpp', 'escsim/replica_mover.cpp',
+  'escsim/catalog_checks.cpp', 'escsim/final_outage.cpp', 'escsim/injected_scale_bugs.cpp', 'escsim/move_checks.cpp', 'escsim/replica_mover.cpp',
   'escsim/raft_group_adder.cpp', 'escsim/simulation.cpp', 'escsim/topic_recreator.cpp', 'escsim/upgrader.cpp')
 # The simulator is a library, which escsim and tests/failover both link.
 escsim_needs = [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_fmt, threads]

@@ -46,10 +46,6 @@ void drop_surplus(GroupLoad& group) {
     group.nodes.erase(std::ranges::max_element(group.nodes, {}, rank));
 }
 
-void replace_node(GroupLoad& group, NodeLoad* old, NodeLoad* target) {
-  std::ranges::replace(group.nodes, old, target);
-}
-
 }  // namespace
 
 // Each rule returns true if it has a step, or if the rules after it must wait.
@@ -79,6 +75,8 @@ class Planner::Pass {
 
   // --- helpers ---
 
+  [[nodiscard]] bool is_injected(InjectedBug bug) const { return input_.options.catalog_bug == bug; }
+
   bool wait_for(std::string text) {
     if (plan_.activity.empty()) plan_.activity = std::move(text);
     return true;
@@ -103,7 +101,7 @@ class Planner::Pass {
   }
 
   bool submit_move(const Transfer& move, MoveReason reason) {
-    replace_node(*move.group, move.from, move.to);
+    std::ranges::replace(move.group->nodes, move.from, move.to);
     return submit_move(*move.group, reason);
   }
 
@@ -173,9 +171,9 @@ class Planner::Pass {
     if (!planner_.split_seen_at_ || catalog_.split() != nullptr) planner_.split_seen_at_ = input_.now;
     cluster_.emplace(catalog_, input_.options, input_.reports);
     for (auto& [id, node] : cluster_->nodes()) {
-      if (input_.ignores_racks) node.rack = id;
+      if (is_injected(InjectedBug::racks_ignored)) node.rack = id;
       if (factor_ != 0 && node.stays && node.report == nullptr &&
-          has_lasted(Condition::node_down, id.value()))
+          (has_lasted(Condition::node_down, id.value()) || is_injected(InjectedBug::repair_without_delay)))
         failed_.push_back(&node);
     }
     for (GroupLoad& group : groups()) {
@@ -240,12 +238,10 @@ class Planner::Pass {
     if (group.nodes.size() > group.wanted) {
       std::erase(group.nodes, node);
       drop_surplus(group);
-    } else if (NodeLoad* const target = cluster_->choose_target(group, node)) {
-      replace_node(group, node, target);
-    } else {
-      return false;
+      return submit_move(group, reason);
     }
-    return submit_move(group, reason);
+    NodeLoad* const target = cluster_->choose_target(group, node);
+    return target != nullptr && submit_move({&group, node, target}, reason);
   }
 
   // A rack usually fails for lack of power or network, so its data will return.
@@ -256,10 +252,11 @@ class Planner::Pass {
       if (node.report != nullptr) return false;
       ++down;
     }
-    return down > 1;
+    return down > 1 && !is_injected(InjectedBug::failed_rack_replaced);
   }
 
   bool repair() {
+    if (is_injected(InjectedBug::failed_node_kept)) return false;
     for (NodeLoad* const node : failed_) {
       if (node->replicas == 0) {
         plan_.obstacles.insert(named(*node) +
@@ -275,6 +272,7 @@ class Planner::Pass {
   }
 
   bool drain() {
+    if (is_injected(InjectedBug::drained_node_kept)) return false;
     return std::ranges::any_of(cluster_->nodes(), [this](auto& entry) {
       return !entry.second.stays && evacuate(&entry.second, MoveReason::decommission);
     });
@@ -389,7 +387,8 @@ class Planner::Pass {
       if (split(group, "it is reserved for coordinators", {.topics = std::move(topics)})) return true;
     }
     if (std::cmp_greater_equal(std::ranges::count_if(groups(), &GroupLoad::has_weight),
-                               cluster_->usable().size()))
+                               cluster_->usable().size()) ||
+        is_injected(InjectedBug::too_few_raft_groups))
       return false;
     if (sizes_are_outdated()) return true;
     // A moving Raft group is worth waiting for if it is much larger than the others.
@@ -450,7 +449,7 @@ class Planner::Pass {
   }
 
   bool even_out() {
-    if (factor_ == 0) return false;
+    if (factor_ == 0 || is_injected(InjectedBug::load_ignored)) return false;
     if (sizes_are_outdated()) return true;
     const LoadFindings found = even_out_load(*cluster_);
     if (found.move) return submit_move(*found.move, MoveReason::balance);
@@ -462,6 +461,7 @@ class Planner::Pass {
     } else {
       too_large_ = found.too_large;
     }
+    if (is_injected(InjectedBug::leaders_ignored)) return false;
     if (const auto lead = even_out_leaders(*cluster_)) {
       std::iter_swap(lead->group->nodes.begin(), std::ranges::find(lead->group->nodes, lead->to));
       return submit_move(*lead->group, MoveReason::leader);

@@ -86,6 +86,7 @@ bool is_reserved(const Catalog& catalog, const NodeOptions& options, RaftGroupId
 std::size_t wanted_replicas(const Catalog& catalog, const NodeOptions& options, RaftGroupId group) {
   if (catalog.contents(group).partitions == 0 && is_reserved(catalog, options, group))
     return kReservedReplicas;
+  if (options.catalog_bug == InjectedBug::topic_factor_ignored) return replication_factor(catalog);
   return std::min(highest_factor_in(catalog, options, group), staying_count(catalog, options));
 }
 

@@ -427,7 +427,8 @@ Validated Validator::operator()(const MoveReplicas& admin_request) const {
 Validated Validator::operator()(const SplitRaftGroup& admin_request) const {
   if (context.level < kLevelOfPlacements)
     return rejected(wire::ErrorCode::policy_violation, std::string(kSplitsNeedLevel));
-  if (const Split* const split = master.split()) {
+  if (const Split* const split = master.split();
+      split != nullptr && context.options.catalog_bug != InjectedBug::splits_overlap) {
     if (split->parent == admin_request.parent && split->child == admin_request.child) return {};  // a retry
     return rejected(wire::ErrorCode::reassignment_in_progress, split_in_progress(*split));
   }

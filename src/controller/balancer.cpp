@@ -33,8 +33,7 @@ void Balancer::do_work(Nanos now, bool sized) {
 
 catalog::Plan Balancer::make_plan(Nanos now) {
   if (group_.level() >= kLevelOfPlacements)
-    return planner_.plan({master_, host_.options, host_.reports(), now, host_.time(),
-                          host_.injected_bug == InjectedBug::racks_ignored});
+    return planner_.plan({master_, host_.options, host_.reports(), now, host_.time()});
   if (host_.file_options.replication_factor == 0) return {};
   return {.obstacles = {"the replication factor needs feature level 4: upgrade all nodes, then run esctl "
                         "cluster upgrade --finalize"}};

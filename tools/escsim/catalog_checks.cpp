@@ -28,6 +28,9 @@ void check_removed_nodes(Model& model, const catalog::Catalog& newest) {
 }  // namespace
 
 bool CatalogHistory::add(const catalog::Catalog& catalog) {
+  drained_.insert(catalog.draining().begin(), catalog.draining().end());
+  if (catalog.placements().empty()) return true;
+  raft_groups_ = std::max(raft_groups_, catalog.placements().rbegin()->first.value() + 1);
   std::vector<std::byte> bytes;
   catalog.save(bytes);
   const std::uint32_t checksum = crc32c(bytes);
@@ -59,10 +62,8 @@ void Host::observe_lease() {
 void Host::observe_catalog() {
   const broker::ClusterView& cluster = shards().front()->broker().context().cluster();
   const Index index = cluster.catalog().applied();
-  world_.catalogs.add_draining(cluster.catalog());
   if (index > world_.catalogs.newest()) check_removed_nodes(world_.model, cluster.catalog());
-  if (std::exchange(catalog_seen_.index, index) != index && !cluster.catalog().placements().empty() &&
-      !world_.catalogs.add(cluster.catalog()))
+  if (std::exchange(catalog_seen_.index, index) != index && !world_.catalogs.add(cluster.catalog()))
     world_.model.fail(fmt::format("{} has a different catalog at index {}", name_, index.value()));
   // A replica may catch up with a leader that has just been deposed.
   if (cluster.current() && !std::exchange(catalog_seen_.was_current, true) &&

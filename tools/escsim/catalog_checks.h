@@ -20,15 +20,15 @@ class CatalogHistory {
   void add_applied_by_leader(Index index, Nanos now);
   // Returns the highest index that a leader had applied before that time.
   [[nodiscard]] Index applied_before(Nanos time) const;
-  void add_draining(const catalog::Catalog& catalog) {
-    drained_.insert(catalog.draining().begin(), catalog.draining().end());
-  }
+  // Returns the highest number of Raft groups in any catalog.
+  [[nodiscard]] std::uint32_t raft_groups() const { return raft_groups_; }
   [[nodiscard]] bool was_draining(NodeId node) const { return drained_.contains(node); }
 
  private:
   std::map<Index, std::uint32_t> checksums_;
   std::map<Nanos, Index> applied_;
   std::set<NodeId> drained_;
+  std::uint32_t raft_groups_ = 0;
 };
 
 }  // namespace esc::escsim

@@ -93,7 +93,7 @@ void Faults::supervise() {
       const bool soon = !active_ || std::exchange(state.boots_soon, false);
       state.boot_at = world_.clock.now() + prng_.between(kBootDelayMin, soon ? kHealBootMax : kBootDelayMax);
     }
-    if (world_.clock.now() < state.boot_at) continue;
+    if (world_.clock.now() < state.boot_at || state.held_down) continue;
     state.was_running = true;  // also when it fails at once
     host->boot();
   }
@@ -110,6 +110,11 @@ void Faults::heal() {
     states_[host->number() - 1].isolated = false;
     states_[host->number() - 1].boot_at = world_.clock.now();
   }
+}
+
+void Faults::hold_down(Host& host) {
+  states_[host.number() - 1].held_down = true;
+  host.crash(sim::CrashKind::process);
 }
 
 // --- ambushes ---

@@ -24,6 +24,9 @@ class Faults {
   void heal();
   // Boots what is off and due. Called every few milliseconds.
   void supervise();
+  // Kills the node, which then stays down until release().
+  void hold_down(Host& host);
+  void release(const Host& host) { states_[host.number() - 1].held_down = false; }
   // What must happen in this seed has happened.
   [[nodiscard]] bool done() const { return force_at_ == 0; }
   // Something has just happened at this node after which a fault hurts most.
@@ -93,6 +96,7 @@ class Faults {
     bool was_running = false;
     bool isolated = false;
     bool boots_soon = false;
+    bool held_down = false;
     Nanos empty_at = 0;              // of data that are void; 0: they are not
     std::uint32_t severed_from = 0;  // the number of that host
   };

@@ -44,6 +44,9 @@ inline void switch_on(shard::ShardOptions& options, replica::InjectedBug injecte
 inline void switch_on(shard::ShardOptions& options, broker::InjectedBug injected_bug) {
   options.broker.injected_bug = injected_bug;
 }
+inline void switch_on(shard::ShardOptions& options, catalog::InjectedBug injected_bug) {
+  options.broker.catalog_bug = injected_bug;
+}
 inline void switch_on(shard::ShardOptions& options, controller::InjectedBug injected_bug) {
   options.broker.controller_bug = injected_bug;
 }

@@ -32,6 +32,16 @@ void move_with_outdated_catalogs(Scenario& s) {
   s.down_max = 2;
 }
 
+template <Outage kOutage>
+void end_with(Scenario& s) {
+  s.outage = kOutage;
+  s.balance_delay = 3 * kSecond;
+}
+
+void split_in_quick_succession(Scenario& s) {
+  s.chaos_time = kSecond;
+}
+
 template <auto kInjectedBug>
 constexpr InjectedBug of_moves(std::string_view name, std::string_view what, std::uint32_t seeds,
                                std::string_view sign, void (*surround)(Scenario&) = nullptr) {
@@ -58,6 +68,12 @@ constexpr InjectedBug of_splits(std::string_view name, std::string_view what, st
   InjectedBug injected_bug = at_age<kInjectedBug>(Age::splits, name, what, seeds, sign, surround);
   injected_bug.transactions = sign.empty();  // the other bugs need no transactions, which slow a seed down
   return injected_bug;
+}
+
+template <catalog::InjectedBug kInjectedBug>
+constexpr InjectedBug of_planner(std::string_view name, std::string_view what, std::string_view sign,
+                                 void (*surround)(Scenario&) = nullptr) {
+  return at_age<kInjectedBug>(Age::scaled, name, what, 20, sign, surround);
 }
 
 constexpr std::array kInjectedScaleBugs = std::to_array<InjectedBug>({
@@ -124,9 +140,31 @@ constexpr std::array kInjectedScaleBugs = std::to_array<InjectedBug>({
         repeat_batches),
     of_splits<replica::InjectedBug::end_numbers_not_inherited>(
         "end_numbers_not_inherited", "the child starts without the numbers of earlier decisions", 60),
-    at_age<controller::InjectedBug::racks_ignored>(Age::scaled, "racks_ignored",
-                                                   "the planner places replicas without regard to racks", 10,
-                                                   "replicas in 2 racks"),
+    of_splits<catalog::InjectedBug::splits_overlap>(
+        "splits_overlap", "the controller accepts a split while another one is running", 30,
+        "acknowledged, but has not begun", split_in_quick_succession),
+    of_planner<catalog::InjectedBug::racks_ignored>(
+        "racks_ignored", "the planner places replicas without regard to racks", "replicas in 2 racks"),
+    of_planner<catalog::InjectedBug::failed_node_kept>("failed_node_kept",
+                                                       "the planner never replaces a failed node",
+                                                       "still has replicas", end_with<Outage::node_fails>),
+    of_planner<catalog::InjectedBug::repair_without_delay>(
+        "repair_without_delay", "the planner replaces a node as soon as it is down", "is replaced after",
+        end_with<Outage::node_fails>),
+    of_planner<catalog::InjectedBug::failed_rack_replaced>("failed_rack_replaced",
+                                                           "the planner replaces a whole rack",
+                                                           "is replaced after", end_with<Outage::rack_fails>),
+    of_planner<catalog::InjectedBug::drained_node_kept>(
+        "drained_node_kept", "the planner does not drain a node", "has not left the cluster",
+        end_with<Outage::node_leaves>),
+    of_planner<catalog::InjectedBug::too_few_raft_groups>(
+        "too_few_raft_groups", "the planner makes fewer Raft groups than nodes", "not every node is a voter"),
+    of_planner<catalog::InjectedBug::topic_factor_ignored>(
+        "topic_factor_ignored", "the planner ignores the replication factor of a topic", "has 3 replicas"),
+    of_planner<catalog::InjectedBug::load_ignored>(
+        "load_ignored", "the planner does not even out the replicas", "has no share of the replicas"),
+    of_planner<catalog::InjectedBug::leaders_ignored>(
+        "leaders_ignored", "the planner does not even out the leaders", "more leaderships than"),
     at_age<controller::InjectedBug::lease_unconfirmed>(Age::secured, "lease_unconfirmed",
                                                        "a node grants itself a lease", 100, "holds a lease"),
     at_age<broker::InjectedBug::lease_before_catalog>(Age::secured, "lease_before_catalog",

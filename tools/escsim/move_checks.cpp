@@ -1,15 +1,15 @@
 #include "move_checks.h"
 
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <set>
-
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "esc/controller/controller.h"
 #include "esc/replica/raft_group_directory.h"
+#include "topics.h"
 
 namespace esc::escsim {
 namespace {
@@ -17,6 +17,25 @@ namespace {
 bool has_same_nodes(const raft::Configuration& a, const raft::Configuration& b) {
   constexpr auto kNode = &raft::MemberIncarnation::node;
   return std::ranges::is_permutation(a.incarnations, b.incarnations, {}, kNode, kNode);
+}
+
+// The initial Raft groups have no partitions of the scenario's topics, so they do not count.
+std::string uneven_nodes(const Scenario& scenario, const Host& host) {
+  std::map<NodeId, std::uint32_t> leaderships;  // has an entry for each node with a replica
+  std::vector<std::vector<NodeId>> placements;
+  for (RaftGroupId id(scenario.groups - scenario.later_groups); id.value() < scenario.groups; ++id) {
+    const std::vector<NodeId>& nodes = placements.emplace_back(host.placement(id).nodes);
+    for (const NodeId node : nodes) leaderships[node] += node == nodes.front() ? 1 : 0;
+  }
+  if (leaderships.size() < scenario.nodes) return "a node has no share of the replicas";
+  for (const std::vector<NodeId>& nodes : placements) {
+    for (const NodeId node : nodes) {
+      if (leaderships[nodes.front()] >= leaderships[node] + 2)
+        return fmt::format("node {} has two more leaderships than node {}", nodes.front().value(),
+                           node.value());
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -60,10 +79,14 @@ std::string unbalanced(const Scenario& scenario, const std::vector<std::unique_p
     std::set<std::string> racks;
     for (const NodeId node : nodes) racks.insert(rack_of(scenario, node.value()));
     const bool is_initial = id.value() < scenario.groups - scenario.later_groups;
-    if (nodes.size() != (is_initial ? 5U : 3U) || racks.size() != 3)
+    const bool is_raised =
+        scenario.raises_topic_factor &&
+        std::ranges::any_of(any_replica(hosts, id)->partitions(),
+                            [](const replica::Partition* each) { return each->identity().topic == kTopic; });
+    if (nodes.size() != (is_initial || is_raised ? 5U : 3U) || racks.size() != 3)
       return fmt::format("Raft group {} has {} replicas in {} racks", id.value(), nodes.size(), racks.size());
   }
-  return {};
+  return uneven_nodes(scenario, *hosts.front());
 }
 
 Placement Host::placement(RaftGroupId id) const {

@@ -7,9 +7,20 @@ namespace esc::escsim {
 namespace {
 
 constexpr Nanos kAlterNodesRetry = 20 * kMillisecond;
-constexpr std::int16_t kAlterNodesVersion = 0;
 
 }  // namespace
+
+void call_alter_nodes(KafkaLink& link, std::int8_t action, std::uint32_t node, Nanos timeout,
+                      KafkaLink::ResponseHandler on_response) {
+  const std::string address = sim::address_of(node);
+  wire::AlterNodesRequest request;
+  request.action = action;
+  request.node_id = static_cast<std::int32_t>(node);
+  request.host = request.peer_host = address;
+  request.port = kKafkaPort;
+  request.peer_port = kPeerPort;
+  link.call(request, kAlterNodesVersion, timeout, std::move(on_response));
+}
 
 Nanos NodeOperator::work(Nanos now) {
   using Request = wire::AlterNodesRequest;
@@ -40,14 +51,7 @@ Nanos NodeOperator::work(Nanos now) {
 void NodeOperator::ask(std::int8_t action, std::uint32_t node) {
   asking_ = true;
   committed_ = world_.model.committed_end(RaftGroupId(0));
-  const std::string address = sim::address_of(node);
-  wire::AlterNodesRequest request;
-  request.action = action;
-  request.node_id = static_cast<std::int32_t>(node);
-  request.host = request.peer_host = address;
-  request.port = kKafkaPort;
-  request.peer_port = kPeerPort;
-  any_link()->call(request, kAlterNodesVersion, kCallTimeout, [this, action, node](const ByteView* body) {
+  call_alter_nodes(*any_link(), action, node, kCallTimeout, [this, action, node](const ByteView* body) {
     asking_ = false;
     next_ = loop_->now() + kAlterNodesRetry;
     if (body == nullptr) return;

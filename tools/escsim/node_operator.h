@@ -9,6 +9,12 @@
 
 namespace esc::escsim {
 
+inline constexpr std::int16_t kAlterNodesVersion = 0;
+
+// Sends the request that adds or removes the node.
+void call_alter_nodes(KafkaLink& link, std::int8_t action, std::uint32_t node, Nanos timeout,
+                      KafkaLink::ResponseHandler on_response);
+
 class NodeOperator final : public Client {
  public:
   using Client::Client;

@@ -257,6 +257,10 @@ Scenario with_planner(std::uint64_t seed, std::uint32_t nodes) {
   s.partitions = static_cast<std::int32_t>(prng.between(4, 9));
   s.down_max = static_cast<std::uint32_t>(prng.between(1, 2));
   s.chaos_time = prng.between(4, 9) * kSecond;
+  if (prng.chance(1, 5)) s.outage = static_cast<Outage>(prng.between(1, 3));
+  // Topics with different factors would need more Raft groups.
+  const bool has_one_topic = s.jobs == 0 && !s.topic_changes && !s.forgets && s.expires_after == 0;
+  s.raises_topic_factor = has_one_topic && prng.chance(1, 3);
   return s;
 }
 
@@ -381,6 +385,7 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
 void add_transactions(Scenario& s, std::uint64_t seed) {
   if (s.jobs > 0) return;
   Prng prng = Prng(seed).fork(30);
+  s.raises_topic_factor = false;
   s.jobs = static_cast<std::uint32_t>(prng.between(1, 2));
   s.rivals = prng.chance(1, 2) ? 1 : 0;
   s.job_names = static_cast<std::uint32_t>(prng.below(1000));
@@ -413,7 +418,7 @@ std::string Scenario::describe() const {
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
       "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={} move={}ms "
-      "splits={} balance_delay={}ms{}",
+      "splits={} balance_delay={}ms outage={} topic_factor={}{}",
       nodes, cores, groups, later_groups, partitions, producers, idempotent_producers, event_producers,
       group_members, lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay),
       segment_bytes, ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after),
@@ -426,6 +431,7 @@ std::string Scenario::describe() const {
       upgrades, forgets, days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after),
       append_time, ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
       output_compacted, fetch_sessions, racks, ms(move_every), splits, ms(balance_delay),
+      std::to_underlying(outage), raises_topic_factor ? 5 : 3,
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

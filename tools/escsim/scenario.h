@@ -14,6 +14,9 @@
 
 namespace esc::escsim {
 
+// What happens to a scaled cluster after it has recovered from the faults and is balanced.
+enum class Outage : std::uint8_t { none, node_fails, rack_fails, node_leaves };
+
 struct Scenario {
   std::uint32_t nodes = 3;
   std::uint32_t cores = 1;  // of each node
@@ -119,6 +122,9 @@ struct Scenario {
   // one; 0: none. They do not ask for down_max.
   std::uint32_t ambush_one_in = 0;
   Nanos ambush_delay_max = 0;  // after that moment
+
+  Outage outage = Outage::none;
+  bool raises_topic_factor = false;  // an operator sets the replication factor of the main topic to 5
 
   [[nodiscard]] bool scaled() const { return balance_delay > 0; }
   [[nodiscard]] std::string describe() const;

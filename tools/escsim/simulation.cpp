@@ -12,6 +12,7 @@
 #include "compacted_producer.h"
 #include "configurer.h"
 #include "faults.h"
+#include "final_outage.h"
 #include "group_member.h"
 #include "growth.h"
 #include "host.h"
@@ -98,6 +99,7 @@ class Simulation {
   std::unique_ptr<Jobs> jobs_;                   // likewise
   std::unique_ptr<RaftGroupAdder> adder_;        // likewise
   std::unique_ptr<ReplicaMover> replica_mover_;  // likewise
+  std::unique_ptr<FinalOutage> outage_;          // likewise
   Phase phase_ = Phase::chaos;
   Nanos phase_end_ = 0;
   std::vector<std::uint64_t> acknowledged_at_heal_;
@@ -193,6 +195,8 @@ Simulation::Simulation(const SimulationOptions& options)
     adder_ = std::make_unique<RaftGroupAdder>(world_, kFirstClient - 1, "adder", prng_.fork(5));
   if (scenario_.move_every > 0)
     replica_mover_ = std::make_unique<ReplicaMover>(world_, kFirstClient - 2, "placer", prng_.fork(6));
+  if (scenario_.outage != Outage::none)
+    outage_ = std::make_unique<FinalOutage>(world_, kFirstClient - 3, prng_.fork(7), hosts_, faults_);
 }
 
 void Simulation::enter(Phase phase, Nanos limit) {
@@ -239,7 +243,8 @@ void Simulation::tick() {
   if (phase_complete()) {
     advance();
   } else if (clock_.now() >= phase_end_) {
-    std::string why = phase_ == Phase::heal ? unhealed() : unhealthy();
+    std::string why = outage_ == nullptr ? "" : outage_->unfinished();
+    if (why.empty()) why = phase_ == Phase::heal ? unhealed() : unhealthy();
     if (why.empty() && phase_ == Phase::quiet) why = unfinished();
     if (why.empty()) why = converged();
     if (why.empty() && jobs_ != nullptr && phase_ == Phase::audit) why = jobs_->unaudited();
@@ -293,6 +298,10 @@ void Simulation::advance() {
       if (jobs_ != nullptr) jobs_->stop();
       return enter(Phase::quiet, scenario_.heal_time);
     case Phase::quiet:
+      if (outage_ != nullptr && !outage_->has_begun()) {
+        outage_->begin();
+        return enter(Phase::quiet, scenario_.heal_time);
+      }
       for (const auto& consumer : consumers_) consumer->rewind();
       for (const auto& member : members_) member->begin_audit();
       if (tenant_ != nullptr) tenant_->begin_audit();
@@ -355,6 +364,7 @@ std::string_view Simulation::unfinished() const {
   if (busy(replica_mover_)) return "a request to move a Raft group has no response";
   // A split needs all replicas in sync, and with a short WAL a replica may catch up only without load.
   if (busy(adder_)) return "the Raft groups have not been split";
+  if (busy(outage_)) return "the final outage has not ended";
   if (busy(watcher_)) return "a request for consumer lag has no response";
   if (busy(keeper_)) return "the producer of the compacted topic is not done";
   if (busy(diarist_)) return "expired records are not deleted";

@@ -7,8 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include "esc/base/bug_injection.h"
 #include "esc/base/node_record.h"
 #include "esc/base/units.h"
+#include "esc/catalog/injected_bug.h"
 #include "esc/catalog/topic_settings.h"
 
 namespace esc::obs {
@@ -42,6 +44,7 @@ struct NodeOptions {
   // True if the configuration leaves the number of Raft groups to the cluster.
   bool automatic_group_count = false;
   std::vector<FileSetting> file_settings;
+  BugInjection<InjectedBug> catalog_bug;
 
   // Dynamic settings override the following fields (node_settings.h).
   //

@@ -20,9 +20,8 @@ struct PlannerInput {
   const Catalog& catalog;
   const NodeOptions& options;  // with dynamic settings
   const ClusterReports& reports;
-  Nanos now = 0;               // monotonic
-  WallMs time = 0;             // the clock of Placement::moved_at
-  bool ignores_racks = false;  // an injected bug; see esc/base/bug_injection.h
+  Nanos now = 0;    // monotonic
+  WallMs time = 0;  // the clock of Placement::moved_at
 };
 
 // All texts are for operators.

@@ -13,7 +13,6 @@ enum class InjectedBug : std::uint8_t {
   revoked_early,          // acknowledges a revocation before it takes effect on all nodes
   half_a_change,          // loses some of the ACLs that one request creates
   node_removed_early,     // removes a node from the list while moved Raft groups still have it
-  racks_ignored,          // plans as if each node had its own rack
   lease_unconfirmed,      // lets any node grant a lease, not only the confirmed leader
 };
 
