@@ -26,7 +26,10 @@ std::uint32_t Timekeeper::do_work(Nanos now) {
   const WallMs wall_ms = context.env.clock.wall_ms();
   const bool alone = context.options.peers.empty();
   if (alone) protect_records(wall_ms, now);
-  context.clock.read(wall_ms, now, group_.log.core().configuration().voters, context.options.node);
+  // A new Raft group compares the clocks before its bootstrap, because a node may fail right after it.
+  const auto& voters = group_.log.core().configuration().voters;
+  context.clock.read(wall_ms, now, voters.empty() ? context.options.members.voters : voters,
+                     context.options.node);
   const bool plausible = context.clock.ahead_ms() == 0 && wall_ms >= RaftGroupClock::kEarliestMs;
   settled_ = !alone || plausible || now - not_behind_at_ >= RaftGroupClock::kBelievedAfter;
   report(context.clock.ahead_ms());
@@ -78,7 +81,7 @@ void Timekeeper::on_report(NodeId from, ByteView payload) {
   const auto group_time = reader.number<WallMs>();
   if (!reader.at_end()) return;
   group_.context.clock.hear(from, time, group_time, group_.context.now);
-  next_look_ = 0;
+  read_clocks_soon();
 }
 
 // Logs a clock difference only in Raft group 0, so that it appears once per node. The node of a moved Raft

@@ -24,6 +24,8 @@ class Timekeeper {
 
   std::uint32_t do_work(Nanos now);
   void on_link_up(NodeId peer) { to_report_.push_back(peer); }
+  // Makes the next do_work() compare the clocks.
+  void read_clocks_soon() { next_look_ = 0; }
   // Handles another member's clock reading.
   void on_report(NodeId from, ByteView payload);
   // Returns true if the clock used for retention is considered reliable, which is always the case in a
