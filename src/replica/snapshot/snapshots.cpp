@@ -36,6 +36,12 @@ std::uint32_t Snapshots::do_work(Nanos now) {
     if (throttle_.holds_slot() && group_.caught_up()) throttle_.release(now);
     return 0;
   }
+  // The previous leader may have had damaged data, and may take the leadership back soon.
+  if (const NodeId leader = group_.log.core().leader();
+      pause_ > 0 && leader != NodeId(0) && leader != failing_from_) {
+    pause_ = 0;
+    throttle_.delay_until(now);
+  }
   throttle_.refresh_limits(now);
   const std::uint32_t work = fetch_->do_work(now);
   if (!fetch_->ended() || !fetch_->quiet()) return work;
@@ -45,6 +51,7 @@ std::uint32_t Snapshots::do_work(Nanos now) {
 
 void Snapshots::give_up() {
   const std::string_view why = fetch_->why();
+  failing_from_ = group_.log.core().leader();
   if (why == failing_) {
     pause_ = std::clamp(2 * pause_, kFetchPauseMin, kFetchPauseMax);
   } else {
