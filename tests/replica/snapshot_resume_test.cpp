@@ -43,6 +43,12 @@ class SnapshotResume : public testing::Test {
               world_.leader()->group->find(kLogged)->high_watermark());
     return static_cast<std::uint64_t>(world_.clock.now() - start) * kRate / kSecond;
   }
+  // Delays all operations on the leader's segment files for the given time.
+  void stall_leader(Nanos time) {
+    world_.leader()->loop->disk().stall_until(world_.clock.now() + time, "/partitions/");
+    world_.run_for(time);
+  }
+  [[nodiscard]] ClusterNode& third() { return world_.node(away_->number % 3 + 1); }
   // Appends records of 2 kB with distinct keys, which compaction keeps.
   void append_keyed(int first, int end) {
     RaftGroup& leader = *world_.leader()->group;
@@ -100,6 +106,50 @@ TEST_F(SnapshotResume, a_lagging_voter_continues_after_a_power_failure) {
   world_.boot(away_->number);
   EXPECT_GE(stored(), Offset(140));
   EXPECT_LT(catch_up(), 200 * kKiB);
+}
+
+TEST_F(SnapshotResume, a_fetch_ends_although_the_leader_needs_seconds_for_each_read) {
+  away_->crash();
+  leave_behind();
+  world_.boot(away_->number);
+  for (int i = 0; i < 60 && stored() < Offset(200); ++i) stall_leader(2100 * kMillisecond);
+  EXPECT_EQ(stored(), Offset(200));
+}
+
+TEST_F(SnapshotResume, a_fetch_that_receives_nothing_writes_no_checkpoints) {
+  away_->crash();
+  leave_behind();
+  world_.boot(away_->number);
+  ASSERT_TRUE(world_.run_until([&] { return stored() > Offset(0); }));
+  const std::uint64_t before = away_->group->stats().checkpoints;
+  stall_leader(10 * kSecond);
+  EXPECT_LE(away_->group->stats().checkpoints, before + 1);
+}
+
+TEST_F(SnapshotResume, a_new_leader_ends_the_backoff_after_fetches_from_a_damaged_one) {
+  away_->crash();
+  leave_behind();
+  ClusterNode& damaged = *world_.leader();
+  damaged.fs.corrupt("/data/partitions/1-t-0/00000000000000000000.log", 100, 0x10);
+  world_.boot(away_->number);
+  third().crash();
+  world_.run_for(24 * kSecond);
+  ASSERT_EQ(stored(), Offset(0));
+  world_.boot(third().number);
+  ASSERT_TRUE(world_.run_until([&] { return third().leading(); }));
+  EXPECT_TRUE(world_.run_until([&] { return stored() > Offset(0); }, kSecond));
+}
+
+TEST_F(SnapshotResume, a_damaged_follower_becomes_the_leader_only_after_the_fetch) {
+  away_->crash();
+  leave_behind();
+  world_.boot(away_->number);
+  ASSERT_TRUE(world_.run_until([&] { return stored() > Offset(0); }));
+  const Term term = third().group->term();
+  third().group->report_damage("segment 7 at byte 9");
+  ASSERT_TRUE(world_.run_until([&] { return stored() == Offset(200); }, 30 * kSecond));
+  EXPECT_EQ(third().group->term(), term);
+  EXPECT_TRUE(world_.run_until([&] { return !third().damage.empty(); }));
 }
 
 TEST_F(SnapshotResume, a_compacted_partition_keeps_its_old_segments_until_the_new_ones_pass_them) {

@@ -16,7 +16,7 @@
 namespace esc::replica {
 namespace {
 
-constexpr Nanos kAskAgainAfter = 500 * kMillisecond;
+constexpr Nanos kResponseTimeoutMin = 500 * kMillisecond;
 constexpr Nanos kTryAgainAfter = 5 * kMillisecond;
 constexpr Nanos kNoCheckpointYet = 200 * kMillisecond;
 constexpr FeatureLevel kLevelOfSavedProgress{4};
@@ -48,6 +48,7 @@ SnapshotFetch::SnapshotFetch(RaftGroupState& group, const SnapshotNeighbours& ne
       neighbours_(neighbours),
       throttle_(throttle),
       wanted_(request),
+      timeout_(kResponseTimeoutMin),
       ids_(group, checkpoint_),
       started_(group.context.now) {}
 
@@ -75,14 +76,28 @@ std::uint32_t SnapshotFetch::request(std::uint16_t kind, const Request& message)
   return 1;
 }
 
+// A late response is not used, because the leader may have served the repeated request from other files. It
+// shows that the timeout is too short for the leader's disk or the network. A missing response does not show
+// that, because a busy leader drops requests.
+bool SnapshotFetch::is_in_time(std::uint64_t tag) {
+  if (waiting_ && tag == tag_) return true;
+  if (tag > timeout_raised_at_tag_ && tag <= tag_) {
+    timeout_ *= 2;
+    timeout_raised_at_tag_ = tag_;
+  }
+  return false;
+}
+
 void SnapshotFetch::count_response(std::size_t bytes) {
+  const Nanos elapsed = group_.context.now - asked_at_;
+  timeout_ = std::max({kResponseTimeoutMin, 2 * elapsed, timeout_ / 2});
   waiting_ = false;
   bytes_fetched_ += bytes;
   throttle_.on_response(bytes);
 }
 
 std::uint32_t SnapshotFetch::do_work(Nanos now) {
-  if (waiting_ && now - asked_at_ > kAskAgainAfter) {
+  if (waiting_ && now - asked_at_ > timeout_) {
     waiting_ = false;
     state_.clear();  // a new leader cannot continue the checkpoint of the previous one
   }
@@ -113,15 +128,14 @@ std::uint32_t SnapshotFetch::do_work(Nanos now) {
 }
 
 Nanos SnapshotFetch::next_deadline() const {
-  if (waiting_) return asked_at_ + kAskAgainAfter + 1;
+  if (waiting_) return asked_at_ + timeout_ + 1;
   const bool paced = phase_ == Phase::state || phase_ == Phase::records || phase_ == Phase::ids;
   return paced && quiet() ? throttle_.next_request() : kNever;
 }
 
 void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
   const auto message = decode_state(payload);
-  if (phase_ != Phase::state || !waiting_ || tag != tag_ || !message || message->offset != state_.size())
-    return;
+  if (!is_in_time(tag) || phase_ != Phase::state || !message || message->offset != state_.size()) return;
   count_response(message->part.size());
   if (message->total_bytes == 0) return throttle_.delay_until(group_.context.now + kNoCheckpointYet);
   state_.insert(state_.end(), message->part.begin(), message->part.end());
@@ -153,6 +167,7 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
 void SnapshotFetch::begin_records() {
   phase_ = Phase::records;
   saved_at_ = group_.context.now;
+  bytes_saved_ = bytes_fetched_;
   group_.copied_members = checkpoint_.configuration;
   neighbours_.checkpointer.state().forget_changes();
   group_.tail_cache.dissolve_all(group_.partitions.list());
@@ -223,7 +238,7 @@ void SnapshotFetch::start_over(const CheckpointPartition& record) {
 // over must first pass its old end. The term must be durable, or a restarted replica would count as new.
 bool SnapshotFetch::save_progress() {
   const RaftGroupContext& context = group_.context;
-  if (context.now - saved_at_ < context.options.checkpoint_interval ||
+  if (bytes_saved_ == bytes_fetched_ || context.now - saved_at_ < context.options.checkpoint_interval ||
       checkpoint_.level < kLevelOfSavedProgress || group_.log.core().durable_hard_state().term == Term(0))
     return false;
   const auto passed = [&](const auto& old) {
@@ -238,6 +253,7 @@ bool SnapshotFetch::save_progress() {
   neighbours_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
   saved_at_ = context.now;
   if (!neighbours_.checkpointer.save_progress()) return false;
+  bytes_saved_ = bytes_fetched_;
   phase_ = Phase::saving;
   return true;
 }
@@ -265,7 +281,7 @@ bool SnapshotFetch::next_partition() {
 }
 
 void SnapshotFetch::on_records(ByteView payload, std::uint64_t tag) {
-  if (phase_ != Phase::records || !waiting_ || tag != tag_) return;
+  if (!is_in_time(tag) || phase_ != Phase::records) return;
   const auto message = decode_records(payload);
   const CheckpointPartition& record = checkpoint_.partitions[cursor_];
   if (!message || message->partition != record.identity.id || message->offset != log_of(record).next_offset())
@@ -337,7 +353,7 @@ std::uint32_t SnapshotFetch::fetch_ids() {
 }
 
 void SnapshotFetch::on_ids(ByteView payload, std::uint64_t tag) {
-  if (phase_ != Phase::ids || !waiting_ || tag != tag_) return;
+  if (!is_in_time(tag) || phase_ != Phase::ids) return;
   const auto message = decode_ids(payload);
   if (message && ids_.take(*message)) count_response(message->entries.size());
 }

@@ -60,6 +60,7 @@ class SnapshotFetch {
   [[nodiscard]] store::PartitionLog& log_of(const CheckpointPartition& record) const;
   template <class Request>
   std::uint32_t request(std::uint16_t kind, const Request& message);
+  [[nodiscard]] bool is_in_time(std::uint64_t tag);
   void count_response(std::size_t bytes);
   [[nodiscard]] bool files_are_idle() const;
   void begin_records();
@@ -83,6 +84,8 @@ class SnapshotFetch {
   bool waiting_ = false;  // a response is outstanding
   Nanos asked_at_ = 0;
   std::uint64_t tag_ = 0;
+  Nanos timeout_;
+  std::uint64_t timeout_raised_at_tag_ = 0;  // requests up to this tag had a shorter timeout
   std::vector<std::byte> state_;
   Checkpoint checkpoint_;
   std::size_t cursor_ = 0;  // partition being fetched
@@ -91,6 +94,7 @@ class SnapshotFetch {
   // The partitions that have started over and still keep their old segments, with the end of those.
   std::map<PartitionId, Offset> old_ends_;
   Nanos saved_at_ = 0;
+  std::uint64_t bytes_saved_ = 0;  // `bytes_fetched_` at the last checkpoint
   std::vector<std::byte> records_;
   std::size_t records_used_ = 0;
   std::size_t batch_bytes_ = 0;  // total size of a partially received batch, or 0

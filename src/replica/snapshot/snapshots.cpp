@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "../applier.h"
 #include "../raft_group_state.h"
@@ -51,8 +52,8 @@ std::uint32_t Snapshots::do_work(Nanos now) {
 
 void Snapshots::give_up() {
   const std::string_view why = fetch_->why();
-  failing_from_ = group_.log.core().leader();
-  if (why == failing_) {
+  const NodeId leader = group_.log.core().leader();
+  if (std::exchange(failing_from_, leader) == leader && why == failing_) {
     pause_ = std::clamp(2 * pause_, kFetchPauseMin, kFetchPauseMax);
   } else {
     pause_ = 0;

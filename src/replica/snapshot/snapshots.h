@@ -46,8 +46,8 @@ class Snapshots {
   FetchThrottle throttle_;
   std::unique_ptr<SnapshotFetch> fetch_;
   // `failing_` is the reason (a static string) why the last fetch failed, and `failing_from_` is the node
-  // that served it. `pause_` is the delay before the next fetch. If a fetch fails again for the same reason,
-  // the delay grows and the failure is not logged again.
+  // that served it. `pause_` is the delay before the next fetch. If a fetch from that node fails again for
+  // the same reason, the delay grows and the failure is not logged again.
   std::string_view failing_;
   NodeId failing_from_{0};
   Nanos pause_ = 0;
