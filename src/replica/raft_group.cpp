@@ -307,8 +307,8 @@ bool RaftGroup::abandoned() const {
 }
 
 void RaftGroup::set_initial_voters(const raft::Configuration& members) {
-  if (!members.voters.empty()) parts_->timekeeper.read_clocks_soon();
-  if (parts_->membership != nullptr) parts_->membership->set_initial_voters(members);
+  if (parts_->membership != nullptr && parts_->membership->set_initial_voters(members))
+    parts_->timekeeper.read_clocks_soon();
 }
 
 bool RaftGroup::linked(NodeId node) const {

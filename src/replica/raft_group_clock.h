@@ -13,6 +13,7 @@
 // - When a majority of the wall clocks first agree after startup, it adopts their time without delay.
 //   Otherwise, new data would be stored with the time of the last shutdown.
 // - If the node has no saved time, the clock starts from another member's expiry clock.
+// - A new Raft group compares the clocks of its initial voters before its bootstrap.
 //
 // A standalone node trusts its wall clock if the reading agrees with a producer's timestamp or with the
 // expiry clock. Without such confirmation, the node follows a step after an hour.

@@ -23,6 +23,11 @@ struct RaftGroupState {
   [[nodiscard]] bool caught_up() const {
     return log.core().caught_up() && log.core().commit_index() <= commit;
   }
+  // Returns the voters of the Raft log, or the configured voters if the log has none yet.
+  [[nodiscard]] const auto& expected_voters() const {
+    const auto& voters = log.core().configuration().voters;
+    return voters.empty() ? context.options.members.voters : voters;
+  }
 
   RaftGroupContext context;
   FrameRing ring;

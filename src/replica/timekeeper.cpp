@@ -27,9 +27,7 @@ std::uint32_t Timekeeper::do_work(Nanos now) {
   const bool alone = context.options.peers.empty();
   if (alone) protect_records(wall_ms, now);
   // A new Raft group compares the clocks before its bootstrap, because a node may fail right after it.
-  const auto& voters = group_.log.core().configuration().voters;
-  context.clock.read(wall_ms, now, voters.empty() ? context.options.members.voters : voters,
-                     context.options.node);
+  context.clock.read(wall_ms, now, group_.expected_voters(), context.options.node);
   const bool plausible = context.clock.ahead_ms() == 0 && wall_ms >= RaftGroupClock::kEarliestMs;
   settled_ = !alone || plausible || now - not_behind_at_ >= RaftGroupClock::kBelievedAfter;
   report(context.clock.ahead_ms());

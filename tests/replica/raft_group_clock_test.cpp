@@ -228,6 +228,22 @@ TEST(WrongClock, a_member_that_was_off_is_no_news) {
   for (const auto& node : world.nodes) EXPECT_EQ(node->group->stats().clock_differences, 0u);
 }
 
+TEST(WrongClock, a_new_raft_group_compares_the_clocks_before_its_bootstrap) {
+  // The delay varies the time until the next periodic comparison.
+  for (Nanos delay = 0; delay < 200 * kMillisecond; delay += 20 * kMillisecond) {
+    ClusterWorld world(3, 3);
+    const raft::Configuration members = world.node(1).options.members;
+    for (const auto& node : world.nodes) node->options.members = {};
+    world.node(1).host_clock.wall_start_ms -= 30 * kDay;
+    world.boot_all();
+    world.run_for(kSecond + delay);
+    for (const auto& node : world.nodes) node->group->set_initial_voters(members);
+    ASSERT_TRUE(world.run_until([&] { return !world.node(1).members().voters.empty(); }));
+    EXPECT_EQ(world.node(1).group->stats().clock_differences, 1u) << delay;
+    EXPECT_EQ(world.node(2).group->stats().clock_differences, 0u) << delay;
+  }
+}
+
 // A leader whose clock is ten years ahead for a while.
 TEST(WrongClock, an_event_id_is_a_duplicate_while_the_clock_is_wrong_and_after_it) {
   ClusterWorld world(3, 2);

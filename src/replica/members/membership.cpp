@@ -121,11 +121,12 @@ void Membership::set_peers() {
   }
 }
 
-void Membership::set_initial_voters(const raft::Configuration& members) {
-  if (state() != State::blank || group_.context.options.members == members) return;
+bool Membership::set_initial_voters(const raft::Configuration& members) {
+  if (state() != State::blank || group_.context.options.members == members) return false;
   group_.context.options.members = members;
   notify_all();
   advance();
+  return true;
 }
 
 Status Membership::open(const Found& found) {
@@ -552,8 +553,7 @@ bool Membership::majority_lost() const {
            (known.voters.empty() || known.is_voter(peer.node));
   });
   const std::size_t all = static_cast<std::size_t>(lost) + (state() == State::lost ? 1 : 0);
-  const std::size_t voters =
-      known.voters.empty() ? group_.context.options.members.voters.size() : known.voters.size();
+  const std::size_t voters = group_.expected_voters().size();
   return voters > 0 && 2 * all > voters;
 }
 

@@ -106,8 +106,8 @@ class Membership {
   // Updates the peer list after RaftGroupOptions::peers has changed.
   void set_peers();
 
-  // See RaftGroup::set_initial_voters().
-  void set_initial_voters(const raft::Configuration& members);
+  // See RaftGroup::set_initial_voters(). Returns true if the voters have changed.
+  [[nodiscard]] bool set_initial_voters(const raft::Configuration& members);
 
   void on_link_up(NodeId peer);
   void on_link_down(NodeId peer);
