@@ -143,8 +143,9 @@ constexpr std::array kInjectedScaleBugs = std::to_array<InjectedBug>({
     of_splits<catalog::InjectedBug::splits_overlap>(
         "splits_overlap", "the controller accepts a split while another one is running", 30,
         "acknowledged, but has not begun", split_in_quick_succession),
-    of_planner<catalog::InjectedBug::racks_ignored>(
-        "racks_ignored", "the planner places replicas without regard to racks", "replicas in 2 racks"),
+    at_age<catalog::InjectedBug::racks_ignored>(Age::scaled, "racks_ignored",
+                                                "the planner places replicas without regard to racks", 10,
+                                                "replicas in 2 racks"),
     of_planner<catalog::InjectedBug::failed_node_kept>("failed_node_kept",
                                                        "the planner never replaces a failed node",
                                                        "still has replicas", end_with<Outage::node_fails>),
