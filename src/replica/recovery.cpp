@@ -181,7 +181,8 @@ Status Recovery::replay(const wal::RecoveredFrame& frame) {
     newest_time_ = std::max(newest_time_, entry->header.timestamp_ms);
     if (index <= checkpoint_.through) continue;
     if (runs_.empty() || runs_.back().term != frame.term) runs_.push_back({index, frame.term});
-    if (Status status = replay(*entry, frame.term); !status) return status;
+    if (Status status = replay(*entry, frame.term, frame.payload.size() - entry->position); !status)
+      return status;
     last_index_ = index;
     ++entries_;
   }
@@ -194,10 +195,9 @@ Status Recovery::replay(const wal::RecoveredFrame& frame) {
   return commit(std::min(frame.commit, last_index_));
 }
 
-Status Recovery::replay(const logfmt::EntryView& entry, Term term) {
-  bool apart = false;
-  if (Status status = make_room_for(entry, apart); !status) return status;
-  parts_.log.replay(entry, term, apart);
+Status Recovery::replay(const logfmt::EntryView& entry, Term term, std::uint64_t bytes_left) {
+  if (Status status = make_room_for(entry); !status) return status;
+  parts_.log.replay(entry, term, bytes_left);
   const std::string name = "entry " + std::to_string(entry.header.index);
   if (entry.header.kind == logfmt::EntryKind::configuration) {
     ByteReader reader(entry.body);
@@ -212,11 +212,11 @@ Status Recovery::replay(const logfmt::EntryView& entry, Term term) {
 }
 
 // Replay must fit everything that the ring held before the restart, so it may use the reserved space.
-Status Recovery::make_room_for(const logfmt::EntryView& entry, bool& apart) {
-  const FrameRing& ring = parts_.ring;
+Status Recovery::make_room_for(const logfmt::EntryView& entry) {
+  FrameRing& ring = parts_.ring;
   ReplicatedLog& log = parts_.log;
   const std::uint64_t spare = 2 * std::uint64_t{ring.frame_bytes_max()};
-  apart = !ring.fits(entry.header.size);
+  const bool apart = !ring.fits(entry.header.size);
   if (apart || !ring.open_has_room(entry.header.size)) log.end_replayed_frame();
   const std::uint64_t bytes = logfmt::entry_bytes(entry.header.size);
   const auto has_records = [&] { return ring.entries_free() > 0 && ring.frames_free() > 0; };
@@ -226,15 +226,9 @@ Status Recovery::make_room_for(const logfmt::EntryView& entry, bool& apart) {
     log.end_replayed_frame();
     log.reclaim(spare, 1, 1);
     if (fits()) return {};
-    // The ring was larger when these entries, not known to be committed, were written.
+    // The ring was larger when these uncommitted entries were written, so the rest goes to the heap.
     if (parts_.segments.idle()) {
-      if (!has_records()) {
-        return fail(Errc::too_large,
-                    "the entries of " + parts_.context.options.wal.directory +
-                        " that are not known to be committed do not fit into memory; raise "
-                        "tuning.memory.frame_arena_bytes to the value that it had when they were written");
-      }
-      apart = true;
+      ring.reserve_descriptors(1);
       return {};
     }
     if (Status status = make_room(); !status) return status;

@@ -35,8 +35,8 @@ class Recovery {
   void open_links();
 
   [[nodiscard]] Status replay(const wal::RecoveredFrame& frame);
-  [[nodiscard]] Status replay(const logfmt::EntryView& entry, Term term);
-  [[nodiscard]] Status make_room_for(const logfmt::EntryView& entry, bool& apart);
+  [[nodiscard]] Status replay(const logfmt::EntryView& entry, Term term, std::uint64_t bytes_left);
+  [[nodiscard]] Status make_room_for(const logfmt::EntryView& entry);
   [[nodiscard]] Status make_room();
   [[nodiscard]] Status commit(Index index);
   void truncate(Index from);

@@ -157,5 +157,54 @@ TEST(CatchingUp, a_leader_that_lost_touch_keeps_room_to_lead_again_however_small
   EXPECT_EQ(leader.failure + follower.failure, "");
 }
 
+// The replicas of a node share its memory, so the rings of a Raft group differ, and a restart may shrink one.
+// The parameter is the size of the records.
+class SmallerRing : public testing::TestWithParam<std::size_t> {
+ protected:
+  void SetUp() override {
+    world_.boot_all();
+    ASSERT_TRUE(world_.run_until([&] { return world_.whole(); }));
+    world_.leader()->group->raise_level(kFeatureLevelMax);
+    ASSERT_NO_FATAL_FAILURE(create_partition(world_));
+    leader_ = world_.leader();
+    follower_ = &world_.node(leader_->number % 3 + 1);
+    world_.node(follower_->number % 3 + 1).crash();
+    world_.cut_off(*leader_);
+    while (append_record(*leader_, GetParam())) world_.run_for(100 * kMicrosecond);
+    ASSERT_TRUE(world_.run_until([&] { return !leader_->leading(); }));
+    last_ = leader_->group->core().last_index();
+  }
+  void restart_with_smaller_ring(ClusterNode& node) {
+    node.crash();
+    node.options.ring_memory = ByteSpan(node.memory, kRingBytes / 4);
+    world_.boot(node.number);
+  }
+  void expect_all_committed() {
+    world_.network.unblock_all();
+    EXPECT_TRUE(world_.run_until([&] { return follower_->group->commit_index() > last_; }));
+    ASSERT_TRUE(leader_->leading());
+    EXPECT_TRUE(world_.run_until([&] { return append_record(*leader_, GetParam()).has_value(); }));
+    EXPECT_EQ(world_.commit_one(*leader_), Errc::ok);
+    EXPECT_EQ(leader_->failure + follower_->failure, "");
+  }
+
+  ClusterWorld world_{3, 9};
+  ClusterNode* leader_ = nullptr;
+  ClusterNode* follower_ = nullptr;
+  Index last_;
+};
+
+TEST_P(SmallerRing, of_a_follower_takes_all_uncommitted_entries_of_the_leader) {
+  ASSERT_NO_FATAL_FAILURE(restart_with_smaller_ring(*follower_));
+  expect_all_committed();
+}
+
+TEST_P(SmallerRing, takes_all_uncommitted_entries_of_the_local_wal) {
+  ASSERT_NO_FATAL_FAILURE(restart_with_smaller_ring(*leader_));
+  expect_all_committed();
+}
+
+INSTANTIATE_TEST_SUITE_P(RecordBytes, SmallerRing, testing::Values(1, 300, 3000, 40'000));
+
 }  // namespace
 }  // namespace esc::replica::test

@@ -9,11 +9,12 @@
 //             ^front                                                              ^back
 //
 // An entry that exceeds the maximum frame size gets a heap-allocated frame (called "apart" in identifiers).
-// That frame keeps its position in log order, and its memory is freed when it is reclaimed.
+// So do uncommitted entries that come from a larger ring and must be accepted although this one is full. Such
+// a frame keeps its position in log order, and its memory is freed when it is reclaimed.
 //
 // Threading: one CPU core. Memory: the caller owns the buffer, which must be aligned to kBlockBytes. The
-// constructor allocates all descriptors. When the ring is full, allocate() returns a null entry as
-// backpressure.
+// constructor and reserve_descriptors() allocate the descriptors. When the ring is full, allocate() returns a
+// null entry as backpressure.
 #pragma once
 
 #include <cstdint>
@@ -96,10 +97,7 @@ class FrameRing {
 
   // Returns false if a frame is open and the body does not fit in it. The caller must then seal() first.
   [[nodiscard]] bool open_has_room(std::uint32_t body_bytes) const {
-    if (!open_) return true;
-    const Frame& current = frames_[(frame_back_ - 1) & frame_mask_];
-    return logfmt::kFrameHeaderBytes + current.payload_bytes + logfmt::entry_bytes(body_bytes) <=
-           current.bytes_reserved;
+    return !open_ || logfmt::entry_bytes(body_bytes) <= open_bytes_free();
   }
   // allocate() reserves space for one entry in the open frame, and opens a frame if necessary. It requires
   // open_has_room() and leaves `reserve_bytes` of the ring free. `entry` is null if the ring is full.
@@ -109,9 +107,13 @@ class FrameRing {
     std::uint64_t serial = 0;
   };
   [[nodiscard]] Allocation allocate(std::uint32_t body_bytes, std::uint64_t reserve_bytes);
-  // Like allocate(), but puts the entry alone in a heap-allocated frame. No frame may be open, and the caller
-  // must limit the number of such frames. Returns a null entry if no descriptor is free.
-  [[nodiscard]] Allocation allocate_on_heap(std::uint32_t body_bytes);
+  // Like allocate(), but opens a heap-allocated frame with room for up to `payload_bytes` of entries,
+  // including this one. No frame may be open, and the caller must limit the number of such frames. Returns a
+  // null entry if no descriptor is free.
+  [[nodiscard]] Allocation allocate_on_heap(std::uint32_t body_bytes, std::uint64_t payload_bytes = 0);
+  // Adds descriptors until `count` of each kind are free. The existing ones move, so the WAL must not be
+  // writing a frame.
+  void reserve_descriptors(std::uint64_t count);
   // Returns true if the body would fit in an empty frame.
   [[nodiscard]] bool fits(std::uint64_t body_bytes) const {
     return logfmt::entry_bytes(body_bytes) + logfmt::kFrameHeaderBytes <= frame_bytes_max_;
@@ -235,6 +237,11 @@ class FrameRing {
   // Returns the serial number for a Raft index, or kNoEntry if the entry is not in the ring.
   [[nodiscard]] std::uint64_t serial_of(Index index) const;
   [[nodiscard]] std::uint64_t frame_of(std::uint64_t serial) const;
+  [[nodiscard]] std::uint64_t open_bytes_free() const {
+    const Frame& current = frame(frame_back_ - 1);
+    if (current.apart_bytes > frame_bytes_max_) return 0;  // an oversized entry stays alone
+    return current.bytes_reserved + current.apart_bytes - logfmt::kFrameHeaderBytes - current.payload_bytes;
+  }
   void pop_open();
   void drop_apart(Frame& frame);
   Allocation add_entry(std::uint64_t bytes);

@@ -16,6 +16,20 @@ std::uint64_t entry_records(std::uint64_t ring_bytes) {
   return std::bit_ceil(std::max<std::uint64_t>(records, 64));
 }
 
+// Enlarges `slots` until `count` are free, given the descriptors with the numbers `front` to `back`. Returns
+// the mask that maps a number to its slot.
+template <class Descriptor>
+std::uint64_t enlarge(std::vector<Descriptor>& slots, std::uint64_t front, std::uint64_t back,
+                      std::uint64_t count) {
+  if (back - front + count > slots.size()) {
+    std::vector<Descriptor> larger(std::bit_ceil(back - front + count));
+    for (std::uint64_t number = front; number < back; ++number)
+      larger[number % larger.size()] = std::move(slots[number % slots.size()]);
+    slots = std::move(larger);
+  }
+  return slots.size() - 1;
+}
+
 }  // namespace
 
 FrameRing::FrameRing(ByteSpan memory, std::uint32_t frame_bytes_max)
@@ -28,6 +42,11 @@ FrameRing::FrameRing(ByteSpan memory, std::uint32_t frame_bytes_max)
   ESC_ASSERT(is_aligned(frame_bytes_max, kBlockBytes));
   ESC_ASSERT(memory_.size() >= 2 * std::uint64_t{frame_bytes_max});
   ESC_ASSERT(is_aligned(reinterpret_cast<std::uintptr_t>(memory.data()), kBlockBytes));
+}
+
+void FrameRing::reserve_descriptors(std::uint64_t count) {
+  frame_mask_ = enlarge(frames_, frame_front_, frame_back_, count);
+  entry_mask_ = enlarge(entries_, entry_front_, entry_back_, count);
 }
 
 // A new frame skips a smaller remainder at the end of the buffer, because small frames cause more flushes.
@@ -81,11 +100,7 @@ bool FrameRing::open_new(std::uint64_t bytes_needed, std::uint64_t reserve_bytes
 
 bool FrameRing::can_take(std::uint64_t payload_bytes, std::uint64_t entries, bool own_frame) const {
   if (entries_free() < entries) return false;
-  if (open_) {
-    const Frame& current = frames_[(frame_back_ - 1) & frame_mask_];
-    const std::uint64_t used = logfmt::kFrameHeaderBytes + current.payload_bytes;
-    if (!own_frame && used + payload_bytes <= current.bytes_reserved) return true;
-  }
+  if (open_ && !own_frame && payload_bytes <= open_bytes_free()) return true;
   const std::uint64_t back = used_back();
   if (frames_free() == 0) return false;
   const std::uint64_t needed = align_up(logfmt::kFrameHeaderBytes + payload_bytes, kBlockBytes);
@@ -127,13 +142,15 @@ FrameRing::Allocation FrameRing::allocate(std::uint32_t body_bytes, std::uint64_
   return add_entry(bytes);
 }
 
-FrameRing::Allocation FrameRing::allocate_on_heap(std::uint32_t body_bytes) {
+FrameRing::Allocation FrameRing::allocate_on_heap(std::uint32_t body_bytes, std::uint64_t payload_bytes) {
   ESC_ASSERT(!open_);
   if (entries_free() == 0 || frames_free() == 0) return {};
   const std::uint64_t bytes = logfmt::entry_bytes(body_bytes);
   Frame& opened = frame(frame_back_);
   opened = Frame{};
-  opened.apart_bytes = align_up(logfmt::kFrameHeaderBytes + bytes, kBlockBytes);
+  const std::uint64_t room =
+      std::min<std::uint64_t>(payload_bytes, frame_bytes_max_ - logfmt::kFrameHeaderBytes);
+  opened.apart_bytes = align_up(logfmt::kFrameHeaderBytes + std::max(bytes, room), kBlockBytes);
   opened.apart.reset(static_cast<std::byte*>(std::aligned_alloc(kBlockBytes, opened.apart_bytes)));
   ESC_ASSERT_MSG(opened.apart != nullptr, "out of memory for a large entry");
   opened.frame = opened.apart.get();

@@ -302,8 +302,13 @@ void ReplicatedLog::release_through(Index index) {
 
 // --- ring space ---
 
+bool ReplicatedLog::room_for(ByteView entries, std::uint32_t count, Term term, Term leader_term) {
+  return fits_in_ring(entries, count, term) ||
+         (core_->log().last_term() < leader_term && make_room_until_noop(count));
+}
+
 // All entries must fit, because raft::Core accepts a message as a whole.
-bool ReplicatedLog::room_for(ByteView entries, std::uint32_t count, Term term) {
+bool ReplicatedLog::fits_in_ring(ByteView entries, std::uint32_t count, Term term) {
   if (count == 1 && entries.size() + logfmt::kFrameHeaderBytes > ring_.frame_bytes_max())
     return has_room_apart(entries.size()) && ring_.entries_free() > kEntriesSpare &&
            ring_.frames_free() > kFramesSpare;
@@ -313,8 +318,7 @@ bool ReplicatedLog::room_for(ByteView entries, std::uint32_t count, Term term) {
   };
   reclaim(bytes, count + kEntriesSpare, kFramesSpare);
   const bool own_frame = ring_.has_open() && ring_.open_frame().term != term;
-  const bool fits = frees_room(entries) ? ring_.can_take(entries.size(), count, own_frame) : spacious();
-  return fits || has_room_beside(entries.size(), count);
+  return frees_room(entries) ? ring_.can_take(entries.size(), count, own_frame) : spacious();
 }
 
 // The payload needs a new frame, because the open one may be written before the last byte arrives. A small
@@ -348,14 +352,14 @@ raft::Window ReplicatedLog::window() {
   return result;
 }
 
-// After leader changes, the ring may be full of entries that can commit only if the new entries are accepted.
-// The new entries may then use the reserve or heap-allocated frames.
-bool ReplicatedLog::has_room_beside(std::uint64_t bytes, std::uint32_t count) const {
-  if (!is_stuck() || ring_.entries_free() <= count) return false;
-  if (has_bytes_for(bytes)) return true;
-  // Each heap-allocated entry needs its own frame descriptor.
-  if (ring_.frames_free() <= count) return false;
-  return ring_.can_take(bytes, count, true) || ring_.apart_bytes() + bytes <= ring_.capacity();
+// Entries of earlier terms commit only together with a new leader's no-op. If they fill the ring, all entries
+// up to that no-op must use the reserve or the heap. The ring that first held them may be many times larger
+// than this one, and is the only limit.
+bool ReplicatedLog::make_room_until_noop(std::uint32_t count) {
+  const Frame* const oldest = ring_.available().oldest_needed;
+  if (oldest == nullptr || oldest->last_index <= core_->commit_index()) return false;
+  if (wal_->in_flight() == 0) ring_.reserve_descriptors(count);
+  return std::min(ring_.entries_free(), ring_.frames_free()) >= count;
 }
 
 // Returns true if `bytes` fit regardless of how the entries are split into frames.
@@ -383,7 +387,7 @@ bool ReplicatedLog::leaves_room_to_lead() {
 bool ReplicatedLog::has_room_to_lead() {
   const auto can_take = [this] { return ring_.entries_free() > 0 && ring_.frames_free() > 0; };
   if (!can_take()) reclaim(2 * kBlockBytes, 1, 1);
-  return can_take();
+  return can_take() || (!core_->is_leader() && make_room_until_noop(1));
 }
 
 // A heap-allocated frame uses no ring bytes, but needs a frame descriptor and an entry descriptor.

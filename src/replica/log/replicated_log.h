@@ -101,8 +101,8 @@ class ReplicatedLog {
 
   // --- ring space ---
 
-  // Returns true if a message's entries, all of `term`, fit in the ring. Reclaims frames if necessary.
-  [[nodiscard]] bool room_for(ByteView entries, std::uint32_t count, Term term);
+  // Returns true if a message's entries, all of `term`, can be stored. Reclaims frames if necessary.
+  [[nodiscard]] bool room_for(ByteView entries, std::uint32_t count, Term term, Term leader_term);
   // Returns free ring memory in which a follower can assemble the entries of a message, or null. receive()
   // then does not copy them. The memory is valid until any other entry is appended.
   [[nodiscard]] std::byte* memory_for(std::uint32_t payload_bytes);
@@ -142,9 +142,9 @@ class ReplicatedLog {
 
   void open(std::unique_ptr<wal::Log> wal) { wal_ = std::move(wal); }
   void start(const raft::Restored& restored);
-  // Copies a WAL entry into the ring. If `apart` is true, the entry gets a heap-allocated frame. That is
-  // needed for an oversized entry, or if the ring is now smaller than when the WAL was written.
-  void replay(const logfmt::EntryView& entry, Term term, bool apart);
+  // Copies a WAL entry into the ring, or into a heap-allocated frame if the ring has no room. `bytes_left` is
+  // the size of the WAL frame from this entry on.
+  void replay(const logfmt::EntryView& entry, Term term, std::uint64_t bytes_left);
   void end_replayed_frame();
   // Resets a WAL that is older than the checkpoint, so that it continues after `index`.
   void begin_behind(Index index, Term term);
@@ -160,7 +160,8 @@ class ReplicatedLog {
              std::uint32_t body_bytes, Index index);
   void note_opened();
   void note_time(IndexTimes& times, const Frame& frame, Nanos time);
-  [[nodiscard]] bool has_room_beside(std::uint64_t bytes, std::uint32_t count) const;
+  [[nodiscard]] bool fits_in_ring(ByteView entries, std::uint32_t count, Term term);
+  [[nodiscard]] bool make_room_until_noop(std::uint32_t count);
   [[nodiscard]] bool has_bytes_for(std::uint64_t bytes) const;
   [[nodiscard]] bool is_stuck() const;
   [[nodiscard]] bool leaves_room_to_lead();
@@ -172,7 +173,8 @@ class ReplicatedLog {
   void write_own(const raft::LogWrite& write, const raft::WriteMark& mark, logfmt::EntryKind kind,
                  ByteView body);
   void write_received(const raft::LogWrite& write, const raft::WriteMark& mark, ByteView received);
-  void copy_entry(const logfmt::EntryView& entry, Term term, const raft::WriteMark& mark, bool apart);
+  void copy_entry(const logfmt::EntryView& entry, Term term, const raft::WriteMark& mark,
+                  std::uint64_t bytes_left);
   void reset(const raft::LogWrite& write, const raft::WriteMark& mark);
 
   [[nodiscard]] bool fault_is_due();

@@ -185,21 +185,21 @@ void ReplicatedLog::write_received(const raft::LogWrite& write, const raft::Writ
     if (index < write.first) continue;
     if (index > write.last) break;
     ESC_ASSERT(index == appended.next());
-    copy_entry(*entry, write.term, mark, false);
+    copy_entry(*entry, write.term, mark, received.size() - entry->position);
     appended = index;
   }
   ESC_ASSERT(appended == write.last);
 }
 
-// Copies a received or replayed entry into the open frame or a heap-allocated frame.
+// Copies a received or replayed entry into the ring, or into a heap-allocated frame if it does not fit there.
+// `bytes_left` is the size of this entry and of those that the caller copies next.
 void ReplicatedLog::copy_entry(const logfmt::EntryView& entry, Term term, const raft::WriteMark& mark,
-                               bool apart) {
-  apart = apart || !ring_.fits(entry.header.size);
-  if (apart || !ring_.open_has_room(entry.header.size)) ring_.seal();
+                               std::uint64_t bytes_left) {
+  if (!ring_.open_has_room(entry.header.size)) ring_.seal();
   const bool opens = !ring_.has_open();
-  FrameRing::Allocation allocation =
-      apart ? ring_.allocate_on_heap(entry.header.size) : ring_.allocate(entry.header.size, 0);
-  if (allocation.entry == nullptr && !apart) allocation = ring_.allocate_on_heap(entry.header.size);
+  FrameRing::Allocation allocation;
+  if (ring_.fits(entry.header.size)) allocation = ring_.allocate(entry.header.size, 0);
+  if (allocation.entry == nullptr) allocation = ring_.allocate_on_heap(entry.header.size, bytes_left);
   ESC_ASSERT_MSG(allocation.entry != nullptr, "space for the entry was not reserved");
   if (opens) note_opened();
   std::memcpy(allocation.entry, &entry.header, sizeof entry.header);
@@ -259,8 +259,8 @@ void ReplicatedLog::on_reset_saved(void* context, Errc code) {
 
 // --- recovery ---
 
-void ReplicatedLog::replay(const logfmt::EntryView& entry, Term term, bool apart) {
-  copy_entry(entry, term, {}, apart);
+void ReplicatedLog::replay(const logfmt::EntryView& entry, Term term, std::uint64_t bytes_left) {
+  copy_entry(entry, term, {}, bytes_left);
 }
 
 // Marks the frame as durable without writing it, because it came from the WAL.

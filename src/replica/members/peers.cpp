@@ -121,7 +121,8 @@ void Peers::take(const raft::Message& message, ByteView payload) {
         return parts_.context.fail(why);
       return links_->close(message.from, "the received entries do not match the message header");
     }
-    if (append->count > 0 && !parts_.log.room_for(payload, append->count, append->entries_term)) {
+    if (append->count > 0 &&
+        !parts_.log.room_for(payload, append->count, append->entries_term, message.term)) {
       ++parts_.context.stats.appends_dropped;
       return take_head(message);
     }
