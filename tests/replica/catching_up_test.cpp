@@ -157,6 +157,24 @@ TEST(CatchingUp, a_leader_that_lost_touch_keeps_room_to_lead_again_however_small
   EXPECT_EQ(leader.failure + follower.failure, "");
 }
 
+TEST(CatchingUp, an_empty_ring_takes_a_message_with_more_entries_than_it_has_descriptors) {
+  ClusterWorld world(3, 9);
+  for (const auto& node : world.nodes) node->options.retain_bytes = kMiB;
+  world.boot_all();
+  ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
+  ASSERT_NO_FATAL_FAILURE(create_partition(world));
+  ClusterNode& leader = *world.leader();
+  ClusterNode& follower = world.node(leader.number % 3 + 1);
+  world.run_for(kSecond);
+  follower.crash();
+  for (int i = 0; i < 500; ++i) ASSERT_TRUE(append_record(leader, 1).has_value());
+  world.run_for(kSecond);
+  follower.options.ring_memory = ByteSpan(follower.memory, kRingBytes / 8);
+  world.boot(follower.number);
+  EXPECT_TRUE(
+      world.run_until([&] { return follower.group->commit_index() == leader.group->core().last_index(); }));
+}
+
 // The replicas of a node share its memory, so the rings of a Raft group differ, and a restart may shrink one.
 // The parameter is the size of the records.
 class SmallerRing : public testing::TestWithParam<std::size_t> {

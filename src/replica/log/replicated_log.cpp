@@ -302,9 +302,15 @@ void ReplicatedLog::release_through(Index index) {
 
 // --- ring space ---
 
+// Entries of earlier terms commit only together with a new leader's no-op. If they fill the ring, all entries
+// up to that no-op must use the reserve or the heap. The ring that first held them may be many times larger
+// than this one, and is the only limit.
 bool ReplicatedLog::room_for(ByteView entries, std::uint32_t count, Term term, Term leader_term) {
-  return fits_in_ring(entries, count, term) ||
-         (core_->log().last_term() < leader_term && make_room_until_noop(count));
+  if (fits_in_ring(entries, count, term)) return true;
+  // A message may have more entries than a small ring has descriptors.
+  const bool is_empty = ring_.available().oldest_needed == nullptr;
+  return (is_empty || (core_->log().last_term() < leader_term && waits_for_commit())) &&
+         reserve_descriptors(count);
 }
 
 // All entries must fit, because raft::Core accepts a message as a whole.
@@ -352,12 +358,14 @@ raft::Window ReplicatedLog::window() {
   return result;
 }
 
-// Entries of earlier terms commit only together with a new leader's no-op. If they fill the ring, all entries
-// up to that no-op must use the reserve or the heap. The ring that first held them may be many times larger
-// than this one, and is the only limit.
-bool ReplicatedLog::make_room_until_noop(std::uint32_t count) {
+// Returns true if the oldest frame that is still needed has an uncommitted entry.
+bool ReplicatedLog::waits_for_commit() {
   const Frame* const oldest = ring_.available().oldest_needed;
-  if (oldest == nullptr || oldest->last_index <= core_->commit_index()) return false;
+  return oldest != nullptr && oldest->last_index > core_->commit_index();
+}
+
+// Adds descriptors if fewer than `count` are free and the WAL does not refer to any.
+bool ReplicatedLog::reserve_descriptors(std::uint32_t count) {
   if (wal_->in_flight() == 0) ring_.reserve_descriptors(count);
   return std::min(ring_.entries_free(), ring_.frames_free()) >= count;
 }
@@ -387,7 +395,7 @@ bool ReplicatedLog::leaves_room_to_lead() {
 bool ReplicatedLog::has_room_to_lead() {
   const auto can_take = [this] { return ring_.entries_free() > 0 && ring_.frames_free() > 0; };
   if (!can_take()) reclaim(2 * kBlockBytes, 1, 1);
-  return can_take() || (!core_->is_leader() && make_room_until_noop(1));
+  return can_take() || (!core_->is_leader() && waits_for_commit() && reserve_descriptors(1));
 }
 
 // A heap-allocated frame uses no ring bytes, but needs a frame descriptor and an entry descriptor.

@@ -161,7 +161,8 @@ class ReplicatedLog {
   void note_opened();
   void note_time(IndexTimes& times, const Frame& frame, Nanos time);
   [[nodiscard]] bool fits_in_ring(ByteView entries, std::uint32_t count, Term term);
-  [[nodiscard]] bool make_room_until_noop(std::uint32_t count);
+  [[nodiscard]] bool waits_for_commit();
+  [[nodiscard]] bool reserve_descriptors(std::uint32_t count);
   [[nodiscard]] bool has_bytes_for(std::uint64_t bytes) const;
   [[nodiscard]] bool is_stuck() const;
   [[nodiscard]] bool leaves_room_to_lead();
