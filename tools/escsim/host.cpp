@@ -120,7 +120,9 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   shard::ShardOptions options;
   options.core = CoreId(core);
   options.idle = shard::Idle::park;
-  options.frame_arena_bytes = s.frame_arena_bytes;
+  // A ring shrinks if a node starts with more replicas than before.
+  const bool has_small_frames = s.frames_differ && number_ % 2 == 0;
+  options.frame_arena_bytes = s.frame_arena_bytes / (has_small_frames && boots_ % 2 == 1 ? 4 : 1);
   options.listen_host = sim::address_of(number_);
   options.listen_port = kKafkaPort;
   const bool lists_others = s.nodes > 1 && booted_as_ != Role::alone;
@@ -146,7 +148,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   group.cluster_id = kClusterNumber;
   group.retain_bytes = s.retain_bytes;
   group.rebalance_after = s.rebalance_after;
-  group.frame_bytes_max = s.frame_bytes_max / (s.frames_differ && number_ % 2 == 0 ? 4 : 1);
+  group.frame_bytes_max = s.frame_bytes_max / (has_small_frames ? 4 : 1);
   group.batch_events_max = s.batch_events_max;
   group.batch_delay = s.batch_delay;
   group.checkpoint_interval = s.checkpoint_interval;

@@ -319,6 +319,13 @@ void Model::acknowledged_passing(std::int32_t index, std::int64_t base_offset,
   }
 }
 
+std::size_t Model::generation_of(const wire::BatchView& batch) {
+  std::vector<std::uint64_t> numbers;
+  const auto found = read_numbers(batch, numbers) ? places_.find(numbers.front()) : places_.end();
+  if (found == places_.end()) return newest_generation();
+  return static_cast<std::size_t>(found->second.partition / kPartitionsPerTopic);
+}
+
 void Model::fetched_passing(const std::optional<TopicId>& live, std::int32_t index,
                             const wire::BatchView& batch) {
   if (live) {

@@ -83,6 +83,10 @@ class Model {
   void created(const TopicId& topic);
   void acknowledged_passing(std::int32_t index, std::int64_t base_offset,
                             const std::vector<std::uint64_t>& numbers);
+  // Returns the generation of the temporary topic that contains the batch, counted from 1. An unknown batch
+  // counts as part of the newest generation.
+  [[nodiscard]] std::size_t generation_of(const wire::BatchView& batch);
+  [[nodiscard]] std::size_t newest_generation() const { return passing_.size(); }
   // A batch of any life of the topic, or of that of `live`.
   void fetched_passing(const std::optional<TopicId>& live, std::int32_t index, const wire::BatchView& batch);
   // The topic that there is in the end, if any, was read up to these offsets: it begins at 0, and what was

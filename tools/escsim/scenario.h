@@ -38,7 +38,7 @@ struct Scenario {
 
   // Memory and files of a node.
   std::uint32_t frame_bytes_max = 32 * 1024;
-  bool frames_differ = false;  // every second node is configured for a quarter of that
+  bool frames_differ = false;  // every second node has a quarter of that, and at times of the arena too
   std::uint64_t frame_arena_bytes = 512 * kKiB;
   std::uint64_t wal_segment_bytes = 64 * kKiB;
   std::uint64_t wal_bytes_max = 4 * kMiB;

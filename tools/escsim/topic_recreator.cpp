@@ -100,6 +100,7 @@ void TopicRecreator::changed(ErrorCode code, ErrorCode already, Step next) {
   forget_leaders();
   std::ranges::fill(positions_, 0);
   std::ranges::fill(trimmed_, 0);
+  oldest_generation_read_ = SIZE_MAX;
   const std::int64_t pause = next == Step::use ? prng_.between(20, 900) : prng_.between(0, 100);
   next_ = loop_->now() + pause * kMillisecond;
 }
@@ -244,6 +245,8 @@ void TopicRecreator::on_trimmed(std::int32_t partition, std::int64_t offset, con
 
 bool TopicRecreator::evaluate_start(std::int32_t partition, std::int64_t start, std::int64_t floor) {
   const std::int64_t asked = trims_asked_[static_cast<std::size_t>(partition)];
+  // A node with outdated metadata has served the deleted topic, so DeleteRecords may have gone there too.
+  if (oldest_generation_read_ < world_.model.newest_generation()) floor = 0;
   if (start < floor)
     world_.model.fail(
         fmt::format("{}: partition {}: records below offset {} were deleted, and are back: it begins at {}",
@@ -318,6 +321,7 @@ void TopicRecreator::take(std::int32_t partition, ByteView records) {
                                            partition, position, batch->base_offset()));
     }
     world_.model.fetched_passing(id, partition, *batch);
+    oldest_generation_read_ = std::min(oldest_generation_read_, world_.model.generation_of(*batch));
     position = batch->next_offset();
   }
   if (batches.end_reason() == Errc::corruption)

@@ -56,6 +56,7 @@ class TopicRecreator final : public Sender {
   // Where the log may begin at most, and at least: what was asked to be deleted, and what was answered.
   std::vector<std::int64_t> trims_asked_;
   std::vector<std::int64_t> trimmed_;
+  std::size_t oldest_generation_read_ = SIZE_MAX;  // since the last creation or deletion
   // The state of the audit step.
   std::optional<wire::Uuid> id_;  // none: there is no topic
   bool identified_ = false;
