@@ -49,6 +49,13 @@ void size_buffers(const Scenario& s, broker::BrokerOptions& broker) {
   if (broker.node.value() % 2 == 0) broker.catalog_transfer = {.response_bytes = 256, .retained_bytes = 512};
 }
 
+// A ring shrinks if a node starts with more replicas than before.
+void size_frames(const Scenario& s, std::uint32_t node, std::uint64_t boots, shard::ShardOptions& options) {
+  const bool is_small = s.frames_differ && node % 2 == 0;
+  options.group.frame_bytes_max = s.frame_bytes_max / (is_small ? 4 : 1);
+  options.frame_arena_bytes = s.frame_arena_bytes / (is_small && boots % 2 == 1 ? 4 : 1);
+}
+
 void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
   group.store.punch_bytes = 8 * kKiB;       // segments are small here
   group.store.direct_bytes_min = 4 * kKiB;  // and so are appends
@@ -120,9 +127,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   shard::ShardOptions options;
   options.core = CoreId(core);
   options.idle = shard::Idle::park;
-  // A ring shrinks if a node starts with more replicas than before.
-  const bool has_small_frames = s.frames_differ && number_ % 2 == 0;
-  options.frame_arena_bytes = s.frame_arena_bytes / (has_small_frames && boots_ % 2 == 1 ? 4 : 1);
+  size_frames(s, number_, boots_, options);
   options.listen_host = sim::address_of(number_);
   options.listen_port = kKafkaPort;
   const bool lists_others = s.nodes > 1 && booted_as_ != Role::alone;
@@ -148,7 +153,6 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   group.cluster_id = kClusterNumber;
   group.retain_bytes = s.retain_bytes;
   group.rebalance_after = s.rebalance_after;
-  group.frame_bytes_max = s.frame_bytes_max / (has_small_frames ? 4 : 1);
   group.batch_events_max = s.batch_events_max;
   group.batch_delay = s.batch_delay;
   group.checkpoint_interval = s.checkpoint_interval;
