@@ -31,7 +31,10 @@ std::uint32_t Timekeeper::do_work(Nanos now) {
   const bool plausible = context.clock.ahead_ms() == 0 && wall_ms >= RaftGroupClock::kEarliestMs;
   settled_ = !alone || plausible || now - not_behind_at_ >= RaftGroupClock::kBelievedAfter;
   report(context.clock.ahead_ms());
-  context.owner.on_clocks(context.options.id, context.clock.heard());
+  // A new replica must not replace the node's time before it knows that of its Raft group.
+  const bool is_known = context.clock.heard() && context.clock.known_time(now) != 0;
+  if (std::exchange(time_was_known_, is_known) || is_known)
+    context.owner.on_clocks(context.options.id, context.clock.heard());
   const WallMs distance = wall_ms - now / kMillisecond;
   if (now >= report_again_at_ || std::abs(distance - reported_) > kSetMs) {
     report_again_at_ = now + kReportEvery;

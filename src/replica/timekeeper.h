@@ -54,6 +54,7 @@ class Timekeeper {
   // wall clock was set.
   std::optional<WallMs> boot_ms_;
   Nanos not_behind_at_ = 0;
+  bool time_was_known_ = false;  // at the previous comparison
 };
 
 }  // namespace esc::replica
