@@ -14,6 +14,8 @@ constexpr Nanos kHandoverMax = 2 * kSecond;
 constexpr Nanos kFullLeadsAfter = kSecond;
 // The maximum lag of the preferred node at a leadership transfer.
 constexpr std::uint64_t kEntriesBehindMax = 1024;
+// A preferred node that loses the leadership within this time may be unable to serve a snapshot.
+constexpr Nanos kReturnedWithin = 15 * kSecond;
 
 }  // namespace
 
@@ -26,6 +28,7 @@ void Leadership::change(const raft::LeadershipChange& change) {
     noop_term_ = change.term;
     noop_index_ = change.noop_index;
     balance_at_ = 0;
+    returned_ = balanced_at_ != 0 && context.now - balanced_at_ < kReturnedWithin;
     if (context.is_injected(InjectedBug::leads_before_noop)) parts_.set_leading(true);
   }
   const RaftGroupId group = context.options.id;
@@ -109,7 +112,9 @@ void Leadership::balance(Nanos now) {
                    core.last_index() - found->match <= kEntriesBehindMax + found->inflight.count();
   // A node whose disk hangs still receives entries, but it cannot win the election that a handover starts.
   const bool stalled = fit && balance_at_ != 0 && now >= balance_at_ && found->match < balance_index_;
-  if (!fit || stalled) {
+  // A damaged node returns the leadership during a snapshot fetch, and each transfer interrupts the fetch.
+  const bool would_return = returned_ && !hurried_ && parts_.follower_fetches();
+  if (!fit || stalled || would_return) {
     balance_at_ = 0;
     hurried_ = hurried_ && wanted != options.node;
   } else if (balance_at_ == 0 && !hurried_) {
@@ -120,6 +125,7 @@ void Leadership::balance(Nanos now) {
   } else if (hurried_ ? now - found->last_contact < options.timeouts.election_timeout_min
                       : now >= balance_at_) {
     balance_at_ = 0;
+    balanced_at_ = now;
     hurried_ = false;
     parts_.context.logger.info("leadership_offered",
                                {{"group", options.id}, {"to", wanted}, {"why", "balance"}});

@@ -66,8 +66,10 @@ class Leadership {
   Index balance_index_;
   // The backoff before the next transfer to the preferred node. It doubles after each failed transfer.
   Nanos balance_pause_ = 0;
-  Nanos full_since_ = 0;  // when the disk became full, or 0 if it is not full
-  Nanos yield_at_ = 0;    // 0 unless this node is the leader and its catalog is out of date
+  Nanos balanced_at_ = 0;  // when the last transfer to the preferred node began, or 0
+  bool returned_ = false;  // this node became the leader again soon after that transfer
+  Nanos full_since_ = 0;   // when the disk became full, or 0 if it is not full
+  Nanos yield_at_ = 0;     // 0 unless this node is the leader and its catalog is out of date
   std::size_t yields_ = 0;
   bool yielding_ = false;
   obs::LogLimiter yield_limiter_{.burst = 1, .interval = 60 * kSecond};

@@ -4,6 +4,8 @@
 // Threading: the Raft group's CPU core.
 #pragma once
 
+#include <algorithm>
+
 #include "log/replicated_log.h"
 #include "memory/derived_state.h"
 #include "partitions/partition_set.h"
@@ -22,6 +24,12 @@ struct RaftGroupState {
   // See RaftGroup::caught_up().
   [[nodiscard]] bool caught_up() const {
     return log.core().caught_up() && log.core().commit_index() <= commit;
+  }
+  // Returns true if this node is the leader and a connected follower needs a snapshot.
+  [[nodiscard]] bool follower_fetches() const {
+    return std::ranges::any_of(log.core().peers(), [&](const raft::Progress& peer) {
+      return peer.state == raft::ProgressState::snapshot && peer.heard_lately(context.now);
+    });
   }
   // Returns the voters of the Raft log, or the configured voters if the log has none yet.
   [[nodiscard]] const auto& expected_voters() const {

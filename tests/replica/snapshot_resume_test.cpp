@@ -152,6 +152,22 @@ TEST_F(SnapshotResume, a_damaged_follower_becomes_the_leader_only_after_the_fetc
   EXPECT_TRUE(world_.run_until([&] { return !third().damage.empty(); }));
 }
 
+TEST_F(SnapshotResume, balancing_stops_offering_the_leadership_to_a_damaged_node_during_the_fetch) {
+  ClusterNode& damaged = *world_.leader();
+  away_->crash();
+  third().crash();
+  third().options.rebalance_after = 200 * kMillisecond;
+  world_.boot(third().number);
+  ASSERT_TRUE(world_.run_until([&] { return damaged.leading(); }));
+  third().group->set_preferred_leader(NodeId(damaged.number));
+  for (int i = 0; i < 4; ++i) leave_behind();
+  damaged.fs.corrupt("/data/partitions/1-t-0/00000000000000000000.log", 100, 0x10);
+  const Term term = damaged.group->term();
+  world_.boot(away_->number);
+  ASSERT_TRUE(world_.run_until([&] { return stored() == Offset(800); }, 60 * kSecond));
+  EXPECT_LE(third().group->term().value(), term.value() + 3);
+}
+
 TEST_F(SnapshotResume, a_compacted_partition_keeps_its_old_segments_until_the_new_ones_pass_them) {
   ASSERT_NO_FATAL_FAILURE(append_keyed(0, 100));
   away_->crash();

@@ -97,10 +97,7 @@ void Repair::on_request(NodeId from, std::uint64_t tag) {
       peer->state != raft::ProgressState::replicate)
     return;
   // The damaged node could not serve the snapshot, and would transfer the leadership back.
-  const auto fetches = [&](const raft::Progress& other) {
-    return other.state == raft::ProgressState::snapshot && other.heard_lately(group_.context.now);
-  };
-  if (tag == kDamagedHere && std::ranges::any_of(group_.log.core().peers(), fetches)) return;
+  if (tag == kDamagedHere && group_.follower_fetches()) return;
   group_.context.logger.info(
       "leadership_offered",
       {{"group", group_.context.options.id},
