@@ -211,7 +211,7 @@ Status Recovery::replay(const logfmt::EntryView& entry, Term term, std::uint64_t
   return {};
 }
 
-// Replay must fit everything that the ring held before the restart, so it may use the reserved space.
+// Replay cannot reject an entry, so it may use the ring's reserve, and then the heap.
 Status Recovery::make_room_for(const logfmt::EntryView& entry) {
   FrameRing& ring = parts_.ring;
   ReplicatedLog& log = parts_.log;

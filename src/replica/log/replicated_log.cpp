@@ -16,8 +16,6 @@ constexpr std::uint64_t kReservedFrames = 1;
 // Descriptors that a follower keeps free when it accepts entries.
 constexpr std::uint64_t kEntriesSpare = 64;
 constexpr std::uint64_t kFramesSpare = 8;
-// Descriptors that a leader keeps free for the no-ops of future terms.
-constexpr std::uint64_t kTermsSpare = 4;
 
 // Returns true if the entries may use the ring's reserve, because they are needed to commit or delete the
 // data that fills it.
@@ -62,10 +60,6 @@ bool ReplicatedLog::takes(std::uint64_t body_bytes) const {
 
 std::expected<FrameRing::Allocation, Errc> ReplicatedLog::allocate(std::uint32_t body_bytes, For whom) {
   if (!takes(body_bytes)) return std::unexpected(Errc::too_large);
-  if (!leaves_room_to_lead()) {
-    ++context_.stats.busy_rejections;
-    return std::unexpected(Errc::busy);
-  }
   if (!ring_.fits(body_bytes)) return allocate_on_heap(body_bytes);
   if (!ring_.open_has_room(body_bytes) && !seal()) return std::unexpected(Errc::busy);
   const std::uint64_t reserve = whom == For::producers ? kReservedFrames * ring_.frame_bytes_max() : 0;
@@ -308,7 +302,7 @@ void ReplicatedLog::release_through(Index index) {
 bool ReplicatedLog::room_for(ByteView entries, std::uint32_t count, Term term, Term leader_term) {
   if (fits_in_ring(entries, count, term)) return true;
   // A message may have more entries than a small ring has descriptors.
-  const bool is_empty = ring_.available().oldest_needed == nullptr;
+  const bool is_empty = ring_.available().oldest_needed == nullptr && owner_.pinned_frame() == UINT64_MAX;
   return (is_empty || (core_->log().last_term() < leader_term && waits_for_commit())) &&
          reserve_descriptors(count);
 }
@@ -352,9 +346,7 @@ raft::Window ReplicatedLog::window() {
   const bool is_short = result.bytes < std::min(frame, offered(ring_.capacity()) / 4 * 3) ||
                         result.entries < ring_.entry_capacity() / 8 || ring_.apart_bytes() > 0;
   // Entries of earlier terms commit only together with the leader's no-op, which must not wait for them.
-  const bool will_commit = available.oldest_needed->last_index <= core_->commit_index() ||
-                           core_->log().last_term() == core_->term();
-  result.freeing = is_short && will_commit;
+  result.freeing = is_short && (!waits_for_commit() || core_->log().last_term() == core_->term());
   return result;
 }
 
@@ -376,22 +368,8 @@ bool ReplicatedLog::has_bytes_for(std::uint64_t bytes) const {
          ring_.frames_free() >= kFramesSpare;
 }
 
-// Returns true if no frame can be reclaimed until the commit index advances.
-bool ReplicatedLog::is_stuck() const {
-  return ring_.entry_front() != ring_.entry_back() &&
-         ring_.entry(ring_.entry_front()).index > core_->commit_index();
-}
-
-// An isolated leader ends up with the longest Raft log and may be the only electable node, so it must keep
-// room for another no-op.
-bool ReplicatedLog::leaves_room_to_lead() {
-  const auto leaves = [this] { return std::min(ring_.entries_free(), ring_.frames_free()) > kTermsSpare; };
-  if (leaves()) return true;
-  reclaim(0, kTermsSpare + 1, kTermsSpare + 1);
-  return leaves() || !is_stuck();
-}
-
-// Only descriptors are needed, because the no-op can use a heap-allocated frame.
+// Only descriptors are needed, because the no-op can use a heap-allocated frame. An isolated leader fills its
+// ring with uncommitted entries and may then be the only electable node, so it gets more descriptors.
 bool ReplicatedLog::has_room_to_lead() {
   const auto can_take = [this] { return ring_.entries_free() > 0 && ring_.frames_free() > 0; };
   if (!can_take()) reclaim(2 * kBlockBytes, 1, 1);

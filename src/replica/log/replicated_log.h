@@ -114,8 +114,8 @@ class ReplicatedLog {
   void reclaim(std::uint64_t bytes_wanted, std::uint64_t entries_wanted = 0, std::uint64_t frames_wanted = 0);
   // Reclaims heap-allocated frames even if the ring has free space.
   void reclaim_apart();
-  // Returns true if another heap-allocated frame of `entry_bytes` is allowed. The total size of these frames
-  // is limited to the ring's capacity or to twice the size of the new frame, whichever is larger.
+  // Returns true if an oversized entry of `entry_bytes` may get a heap-allocated frame. Together with the
+  // existing ones, the frame must not exceed the ring's capacity or twice its own size, whichever is larger.
   [[nodiscard]] bool has_room_apart(std::uint64_t entry_bytes);
 
   // --- WAL writes ---
@@ -164,8 +164,6 @@ class ReplicatedLog {
   [[nodiscard]] bool waits_for_commit();
   [[nodiscard]] bool reserve_descriptors(std::uint32_t count);
   [[nodiscard]] bool has_bytes_for(std::uint64_t bytes) const;
-  [[nodiscard]] bool is_stuck() const;
-  [[nodiscard]] bool leaves_room_to_lead();
   bool reclaim_oldest(std::uint64_t limit);
   [[nodiscard]] bool open_frame_is_due(Nanos now) const;
 
