@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdlib>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -108,6 +110,7 @@ struct ClusterNode final : RaftGroupObserver, RaftGroupOwner, peer::HelloHandler
   void on_leading(RaftGroupId, Term) override {}
   void on_failed(RaftGroupId, const std::string& what) override { failure = what; }
   void on_damaged(RaftGroupId, const std::string& what) override { damage = what; }
+  void on_clocks(RaftGroupId, std::optional<WallMs> offset) override { reported_clocks.insert(offset); }
   void on_hello(const peer::Hello& hello, io::AcceptedSocket socket) override {
     group->accept(hello, socket);
   }
@@ -133,6 +136,7 @@ struct ClusterNode final : RaftGroupObserver, RaftGroupOwner, peer::HelloHandler
   ReplicatedState state;  // for the next boot()
   std::string failure;
   std::string damage;
+  std::set<std::optional<WallMs>> reported_clocks;
 };
 
 struct Waiting : CommitWaiter {

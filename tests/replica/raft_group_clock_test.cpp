@@ -244,6 +244,22 @@ TEST(WrongClock, a_new_raft_group_compares_the_clocks_before_its_bootstrap) {
   }
 }
 
+TEST(WrongClock, a_new_replica_reports_no_time_until_it_knows_that_of_its_raft_group) {
+  ClusterWorld world(3, 3);
+  ClusterNode& wrong = world.node(1);
+  wrong.host_clock.wall_start_ms -= 30 * kDay;
+  world.boot(1);
+  world.run_for(kSecond);
+  world.boot(2);
+  world.run_for(kSecond);
+  EXPECT_TRUE(wrong.reported_clocks.empty());
+  world.boot(3);
+  world.run_for(2 * kSecond);
+  ASSERT_FALSE(wrong.reported_clocks.empty());
+  for (const std::optional<WallMs>& offset : wrong.reported_clocks)
+    EXPECT_GT(offset, wrong.host_clock.wall_start_ms + 29 * kDay);
+}
+
 // A leader whose clock is ten years ahead for a while.
 TEST(WrongClock, an_event_id_is_a_duplicate_while_the_clock_is_wrong_and_after_it) {
   ClusterWorld world(3, 2);

@@ -48,7 +48,8 @@ class RaftGroupOwner {
   // Returns true if the node will restart with the cluster's number.
   [[nodiscard]] virtual bool on_other_group_count(std::uint16_t /*groups*/) { return false; }
   // Periodically reports the median wall clock of the connected nodes, as an offset from the monotonic clock.
-  // The value is nullopt if only the local clock is available.
+  // A replica reports nothing until it knows its Raft group's time. It reports nullopt once if it becomes the
+  // only node.
   virtual void on_clocks(RaftGroupId, std::optional<WallMs>) {}
   // Returns true if the copy may proceed, and false if another copy has the node's slot for that direction.
   [[nodiscard]] virtual bool claim_copy(const CopyClaim&) { return true; }
