@@ -72,8 +72,8 @@ constexpr InjectedBug of_splits(std::string_view name, std::string_view what, st
 
 template <catalog::InjectedBug kInjectedBug>
 constexpr InjectedBug of_planner(std::string_view name, std::string_view what, std::string_view sign,
-                                 void (*surround)(Scenario&) = nullptr) {
-  return at_age<kInjectedBug>(Age::scaled, name, what, 20, sign, surround);
+                                 void (*surround)(Scenario&) = nullptr, std::uint32_t seeds = 20) {
+  return at_age<kInjectedBug>(Age::scaled, name, what, seeds, sign, surround);
 }
 
 constexpr std::array kInjectedScaleBugs = std::to_array<InjectedBug>({
@@ -143,9 +143,9 @@ constexpr std::array kInjectedScaleBugs = std::to_array<InjectedBug>({
     of_splits<catalog::InjectedBug::splits_overlap>(
         "splits_overlap", "the controller accepts a split while another one is running", 30,
         "acknowledged, but has not begun", split_in_quick_succession),
-    at_age<catalog::InjectedBug::racks_ignored>(Age::scaled, "racks_ignored",
-                                                "the planner places replicas without regard to racks", 10,
-                                                "replicas in 2 racks"),
+    of_planner<catalog::InjectedBug::racks_ignored>("racks_ignored",
+                                                    "the planner places replicas without regard to racks",
+                                                    "replicas in 2 racks", nullptr, 10),
     of_planner<catalog::InjectedBug::failed_node_kept>("failed_node_kept",
                                                        "the planner never replaces a failed node",
                                                        "still has replicas", end_with<Outage::node_fails>),

@@ -319,28 +319,28 @@ void Model::acknowledged_passing(std::int32_t index, std::int64_t base_offset,
   }
 }
 
-std::size_t Model::generation_of(const wire::BatchView& batch) {
-  std::vector<std::uint64_t> numbers;
-  const auto found = read_numbers(batch, numbers) ? places_.find(numbers.front()) : places_.end();
-  if (found == places_.end()) return newest_generation();
-  return static_cast<std::size_t>(found->second.partition / kPartitionsPerTopic);
+std::size_t Model::fetched_passing(const std::optional<TopicId>& live, std::int32_t index,
+                                   const wire::BatchView& batch) {
+  const std::optional<std::int32_t> partition = find_passing(live, index, batch);
+  if (!partition) return newest_generation();
+  add(*partition, batch, "a consumer of the temporary topic");
+  return static_cast<std::size_t>(*partition / kPartitionsPerTopic);
 }
 
-void Model::fetched_passing(const std::optional<TopicId>& live, std::int32_t index,
-                            const wire::BatchView& batch) {
-  if (live) {
-    const auto known = passing_.find(*live);
-    if (known == passing_.end()) return fail("a topic is served that no node has shown");
-    return add(known->second + index, batch, "a consumer of the temporary topic");
-  }
+std::optional<std::int32_t> Model::find_passing(const std::optional<TopicId>& live, std::int32_t index,
+                                                const wire::BatchView& batch) {
   std::vector<std::uint64_t> numbers;
-  if (!read_numbers(batch, numbers)) return fail("a damaged batch of the temporary topic is served");
-  const auto found = places_.find(numbers.front());
-  if (found == places_.end()) return;  // committed while its node started: the files show it
-  if (found->second.partition < kPartitionsPerTopic || found->second.partition % kPartitionsPerTopic != index)
-    return fail(
-        fmt::format("record {} is served in partition {} of the temporary topic", numbers.front(), index));
-  add(found->second.partition, batch, "a consumer of the temporary topic");
+  if (live) {
+    if (const auto known = passing_.find(*live); known != passing_.end()) return known->second + index;
+    fail("a topic is served that no node has shown");
+  } else if (!read_numbers(batch, numbers)) {
+    fail("a damaged batch of the temporary topic is served");
+  } else if (const auto found = places_.find(numbers.front()); found != places_.end()) {
+    const std::int32_t partition = found->second.partition;
+    if (partition >= kPartitionsPerTopic && partition % kPartitionsPerTopic == index) return partition;
+    fail(fmt::format("record {} is served in partition {} of the temporary topic", numbers.front(), index));
+  }
+  return std::nullopt;
 }
 
 void Model::check_passing(const std::optional<TopicId>& live, const std::vector<std::int64_t>& ends) {

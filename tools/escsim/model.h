@@ -83,12 +83,12 @@ class Model {
   void created(const TopicId& topic);
   void acknowledged_passing(std::int32_t index, std::int64_t base_offset,
                             const std::vector<std::uint64_t>& numbers);
-  // Returns the generation of the temporary topic that contains the batch, counted from 1. An unknown batch
-  // counts as part of the newest generation.
-  [[nodiscard]] std::size_t generation_of(const wire::BatchView& batch);
+  // Each creation of the temporary topic begins a generation. The first generation is 1.
   [[nodiscard]] std::size_t newest_generation() const { return passing_.size(); }
-  // A batch of any life of the topic, or of that of `live`.
-  void fetched_passing(const std::optional<TopicId>& live, std::int32_t index, const wire::BatchView& batch);
+  // Checks a batch of any generation, or of the topic `live`, and returns the generation of the batch. An
+  // unknown batch counts as part of the newest one.
+  std::size_t fetched_passing(const std::optional<TopicId>& live, std::int32_t index,
+                              const wire::BatchView& batch);
   // The topic that there is in the end, if any, was read up to these offsets: it begins at 0, and what was
   // acknowledged in it is there.
   void check_passing(const std::optional<TopicId>& live, const std::vector<std::int64_t>& ends);
@@ -137,6 +137,10 @@ class Model {
     friend bool operator==(const Place&, const Place&) = default;
   };
   [[nodiscard]] bool read_numbers(const wire::BatchView& batch, std::vector<std::uint64_t>& numbers);
+  // Returns the partition that holds a batch of the temporary topic. The result is nullopt after a failure,
+  // and for a batch that was committed while its node started.
+  [[nodiscard]] std::optional<std::int32_t> find_passing(const std::optional<TopicId>& live,
+                                                         std::int32_t index, const wire::BatchView& batch);
   void add(std::int32_t partition, const wire::BatchView& batch, const std::string& who);
   void check_partition(std::int32_t partition, std::int64_t end);
   void check_voters(RaftGroupId group);

@@ -45,7 +45,8 @@ TopicRecreator::TopicRecreator(World& world, std::uint32_t host_number, std::str
       next_number_(first_number),
       positions_(kPassingPartitions, 0),
       trims_asked_(kPassingPartitions, 0),
-      trimmed_(kPassingPartitions, 0),
+      trimmed_(kPassingPartitions),
+      generations_read_(kPassingPartitions, 0),
       watermarks_(kPassingPartitions, -1) {
   topic_ = kPassingTopic;
 }
@@ -99,8 +100,7 @@ void TopicRecreator::changed(ErrorCode code, ErrorCode already, Step next) {
   step_ = next;
   forget_leaders();
   std::ranges::fill(positions_, 0);
-  std::ranges::fill(trimmed_, 0);
-  oldest_generation_read_ = SIZE_MAX;
+  std::ranges::fill(trimmed_, Trim{});
   const std::int64_t pause = next == Step::use ? prng_.between(20, 900) : prng_.between(0, 100);
   next_ = loop_->now() + pause * kMillisecond;
 }
@@ -226,36 +226,36 @@ void TopicRecreator::trim(std::int32_t partition) {
   request.timeout_ms = 1000;
   // What is on its way may meet the topic's next life.
   trims_asked_[at] = std::max(trims_asked_[at], offset);
-  const auto answered = [this, partition, offset, changes = changes_](const ByteView* body) {
-    if (changes == changes_) on_trimmed(partition, offset, body);
+  const auto answered = [this, partition, sent = Trim{generations_read_[at], offset},
+                         changes = changes_](const ByteView* body) {
+    if (changes == changes_) on_trimmed(partition, sent, body);
   };
   leader_link(partition)->call(request, kTrimVersion, kCallTimeout, answered);
 }
 
-void TopicRecreator::on_trimmed(std::int32_t partition, std::int64_t offset, const ByteView* body) {
+void TopicRecreator::on_trimmed(std::int32_t partition, Trim trim, const ByteView* body) {
   if (body == nullptr) return;
   const Reply<wire::DeleteRecordsResponse> answer(*body, kTrimVersion);
   if (!answer || answer->topics.size() != 1 || answer->topics[0].partitions.size() != 1)
     return world_.model.fail(name_ + ": malformed DeleteRecords response");
   if (answer->topics[0].partitions[0].error_code != ErrorCode::none) return;
-  world_.trace.event(name_, "partition {} begins at offset {} now", partition, offset);
-  std::int64_t& trimmed = trimmed_[static_cast<std::size_t>(partition)];
-  trimmed = std::max(trimmed, offset);
+  world_.trace.event(name_, "partition {} begins at offset {} now", partition, trim.offset);
+  Trim& trimmed = trimmed_[static_cast<std::size_t>(partition)];
+  trimmed = std::max(trimmed, trim);
 }
 
-bool TopicRecreator::evaluate_start(std::int32_t partition, std::int64_t start, std::int64_t floor) {
+bool TopicRecreator::evaluate_start(std::int32_t partition, std::int64_t start, Trim floor) {
   const std::int64_t asked = trims_asked_[static_cast<std::size_t>(partition)];
-  // A node with outdated metadata has served the deleted topic, so DeleteRecords may have gone there too.
-  if (oldest_generation_read_ < world_.model.newest_generation()) floor = 0;
-  if (start < floor)
+  if (floor.generation < world_.model.newest_generation()) floor.offset = 0;
+  if (start < floor.offset)
     world_.model.fail(
         fmt::format("{}: partition {}: records below offset {} were deleted, and are back: it begins at {}",
-                    name_, partition, floor, start));
+                    name_, partition, floor.offset, start));
   if (start > asked)
     world_.model.fail(
         fmt::format("{}: partition {} begins at offset {}, but no client deleted records beyond {}", name_,
                     partition, start, asked));
-  return start >= floor && start <= asked;
+  return start >= floor.offset && start <= asked;
 }
 
 void TopicRecreator::fetch(std::int32_t partition) {
@@ -282,7 +282,7 @@ void TopicRecreator::fetch(std::int32_t partition) {
                                });
 }
 
-void TopicRecreator::on_fetched(std::int32_t partition, std::int64_t floor, const ByteView* body) {
+void TopicRecreator::on_fetched(std::int32_t partition, Trim floor, const ByteView* body) {
   if (body == nullptr) return;
   const Reply<wire::FetchResponse> answer(*body, kTenantFetchVersion);
   if (!answer || answer->responses.size() != 1 || answer->responses[0].partitions.size() != 1)
@@ -301,7 +301,10 @@ void TopicRecreator::on_fetched(std::int32_t partition, std::int64_t floor, cons
     const bool beyond = result.error_code == ErrorCode::offset_out_of_range && step_ == Step::use;
     if (!beyond && !is_expected(result.error_code))
       world_.model.fail(fmt::format("{}: a consumer received {}", name_, wire::to_string(result.error_code)));
-    if (beyond) position = trimmed_[static_cast<std::size_t>(partition)] = 0;
+    if (beyond) {
+      position = 0;
+      trimmed_[static_cast<std::size_t>(partition)] = {};
+    }
     forget_leaders();
     return;
   }
@@ -320,8 +323,8 @@ void TopicRecreator::take(std::int32_t partition, ByteView records) {
       return world_.model.fail(fmt::format("{}: partition {}: requested offset {}, received {}", name_,
                                            partition, position, batch->base_offset()));
     }
-    world_.model.fetched_passing(id, partition, *batch);
-    oldest_generation_read_ = std::min(oldest_generation_read_, world_.model.generation_of(*batch));
+    generations_read_[static_cast<std::size_t>(partition)] =
+        world_.model.fetched_passing(id, partition, *batch);
     position = batch->next_offset();
   }
   if (batches.end_reason() == Errc::corruption)

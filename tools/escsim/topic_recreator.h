@@ -26,6 +26,13 @@ class TopicRecreator final : public Sender {
 
  private:
   enum class Step : std::uint8_t { create, use, remove, identify, audit };
+  // A DeleteRecords request. A node with outdated metadata serves the deleted topic and applies the request
+  // to that topic, so the request holds only for the generation that the client had last read.
+  struct Trim {
+    std::size_t generation = 0;
+    std::int64_t offset = 0;
+    auto operator<=>(const Trim&) const = default;
+  };
   Nanos work(Nanos now) override;
   [[nodiscard]] Nanos use(Nanos now);
   void lose();
@@ -35,10 +42,10 @@ class TopicRecreator final : public Sender {
   void changed(wire::ErrorCode code, wire::ErrorCode already, Step next);
   void produce(std::int32_t partition);
   void trim(std::int32_t partition);
-  void on_trimmed(std::int32_t partition, std::int64_t offset, const ByteView* body);
-  [[nodiscard]] bool evaluate_start(std::int32_t partition, std::int64_t start, std::int64_t floor);
+  void on_trimmed(std::int32_t partition, Trim trim, const ByteView* body);
+  [[nodiscard]] bool evaluate_start(std::int32_t partition, std::int64_t start, Trim floor);
   void fetch(std::int32_t partition);
-  void on_fetched(std::int32_t partition, std::int64_t floor, const ByteView* body);
+  void on_fetched(std::int32_t partition, Trim floor, const ByteView* body);
   void take(std::int32_t partition, ByteView records);
 
   std::uint64_t next_number_;
@@ -55,8 +62,8 @@ class TopicRecreator final : public Sender {
   std::vector<std::int64_t> positions_;
   // Where the log may begin at most, and at least: what was asked to be deleted, and what was answered.
   std::vector<std::int64_t> trims_asked_;
-  std::vector<std::int64_t> trimmed_;
-  std::size_t oldest_generation_read_ = SIZE_MAX;  // since the last creation or deletion
+  std::vector<Trim> trimmed_;
+  std::vector<std::size_t> generations_read_;  // of the last batch of each partition
   // The state of the audit step.
   std::optional<wire::Uuid> id_;  // none: there is no topic
   bool identified_ = false;
