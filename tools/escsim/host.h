@@ -161,7 +161,7 @@ class Host {
   }
   [[nodiscard]] replica::RaftGroup* group(RaftGroupId id) const;
   // These two reflect the catalog that the node has applied. A node that is off knows of no move.
-  [[nodiscard]] Placement placement(RaftGroupId id) const;
+  [[nodiscard]] const Placement& placement(RaftGroupId id) const;
   [[nodiscard]] bool is_placed(RaftGroupId id) const { return placement(id).includes(node()); }
   // Which life of its data of the group the node has shown last; 0: none since its disk was replaced.
   [[nodiscard]] raft::Incarnation incarnation(RaftGroupId id) const;

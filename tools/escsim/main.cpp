@@ -10,11 +10,11 @@
 #include "seed_runner.h"
 #include "simulation.h"
 
-// jemalloc reads it. Thousands of short-lived clusters would give their memory back to the kernel, and take
-// it again page by page: that waits some seconds. For ever would be too long: what no later cluster fits into
-// is never used again, and a worker grew by a megabyte a seed.
+// Options for jemalloc. Each seed reuses the memory of the previous one, so free pages stay mapped for five
+// seconds, even those of large allocations. Without that limit, a worker grows by a megabyte per seed. Huge
+// pages reduce TLB misses.
 extern "C" const char* malloc_conf;
-const char* malloc_conf = "dirty_decay_ms:5000,muzzy_decay_ms:5000";
+const char* malloc_conf = "dirty_decay_ms:5000,muzzy_decay_ms:5000,oversize_threshold:0,thp:always";
 
 namespace esc::escsim {
 namespace {

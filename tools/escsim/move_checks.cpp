@@ -75,7 +75,7 @@ std::string unbalanced(const Scenario& scenario, const std::vector<std::unique_p
   if (status.state != "balanced")
     return fmt::format("the planner is {}: {} {}", status.state, status.activity, status.obstacles);
   for (RaftGroupId id(0); id.value() < scenario.groups; ++id) {
-    const std::vector<NodeId> nodes = hosts.front()->placement(id).nodes;
+    const std::vector<NodeId>& nodes = hosts.front()->placement(id).nodes;
     std::set<std::string> racks;
     for (const NodeId node : nodes) racks.insert(rack_of(scenario, node.value()));
     const bool is_initial = id.value() < scenario.groups - scenario.later_groups;
@@ -89,13 +89,14 @@ std::string unbalanced(const Scenario& scenario, const std::vector<std::unique_p
   return uneven_nodes(scenario, *hosts.front());
 }
 
-Placement Host::placement(RaftGroupId id) const {
-  if (!running()) return {};
+const Placement& Host::placement(RaftGroupId id) const {
+  static const Placement kOnAllNodes;
+  if (!running()) return kOnAllNodes;
   const broker::ClusterView& first = shards().front()->broker().context().cluster();
-  if (id.value() >= first.group_count()) return {};
+  if (id.value() >= first.group_count()) return kOnAllNodes;
   const CoreId core = first.group(id).core.value_or(CoreId(0));
   const Placement* const known = shards()[core.value()]->broker().context().cluster().catalog().placement(id);
-  return known == nullptr ? Placement() : *known;
+  return known == nullptr ? kOnAllNodes : *known;
 }
 
 // A replica that reopens after a crash has not been deleted, and makes new promises.
