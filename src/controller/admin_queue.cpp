@@ -62,14 +62,25 @@ void drop_half(catalog::CatalogCommand& command) {
   if (acls != nullptr && acls->added.size() > 1) acls->added.resize(acls->added.size() / 2);
 }
 
-}  // namespace
-
-void AdminQueue::enqueue(AdminBatch& batch) {
+void prepare(AdminBatch& batch) {
   batch.cursor = batch.committed = batch.expected = 0;
   batch.term = Term(0);
   batch.lost_leadership_at = 0;
   batch.settle_rejected();
+  batch.depends_on_group_count = std::ranges::any_of(batch.admin_requests, depends_on_group_count);
+  batch.changes_placements = std::ranges::any_of(batch.admin_requests, changes_placements);
+}
+
+}  // namespace
+
+void AdminQueue::enqueue(AdminBatch& batch) {
+  prepare(batch);
   batches_.push_back(batch);
+}
+
+void AdminQueue::enqueue_first(AdminBatch& batch) {
+  prepare(batch);
+  batches_.push_front(batch);
 }
 
 bool AdminQueue::between_batches() {
@@ -80,8 +91,7 @@ bool AdminQueue::between_batches() {
 bool AdminQueue::proposes_placement() {
   if (batches_.empty() || !group_.leading()) return false;
   const AdminBatch& batch = batches_.front();
-  return batch.term == group_.term() && batch.last_index > master_.applied() &&
-         std::ranges::any_of(batch.admin_requests, changes_placements);
+  return batch.term == group_.term() && batch.last_index > master_.applied() && batch.changes_placements;
 }
 
 std::uint32_t AdminQueue::do_work(Nanos now, Index known, Preconditions met) {
@@ -92,8 +102,8 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known, Preconditions met) {
     if (batch.cursor == 0 && !batch.still_allowed()) batch.reject_outdated();
     if (group_.leading() && (batch.term == Term(0) || batch.term == group_.term())) {
       batch.term = group_.term();
-      if (!met.sized && std::ranges::any_of(batch.admin_requests, depends_on_group_count)) return 0;
-      if (!met.nodes_committed && std::ranges::any_of(batch.admin_requests, changes_placements)) return 0;
+      if (!met.sized && batch.depends_on_group_count) return 0;
+      if (!met.nodes_committed && batch.changes_placements) return 0;
       if (upgrade_.initial_level_pending() || !propose(batch)) return 0;
     } else {
       if (!settle_last(batch, now)) return 0;

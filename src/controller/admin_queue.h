@@ -42,7 +42,7 @@ class AdminQueue {
   // Returns true if no batch has begun, so that the catalog shows the effect of all earlier ones.
   [[nodiscard]] bool between_batches();
   // Queues a new batch before all others. Requires between_batches().
-  void enqueue_first(AdminBatch& batch) { batches_.push_front(batch); }
+  void enqueue_first(AdminBatch& batch);
   // Advances the oldest batch. `known` is the highest Raft index of the catalog that all cores of this node
   // have applied.
   std::uint32_t do_work(Nanos now, Index known, Preconditions met);

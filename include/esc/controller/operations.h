@@ -57,6 +57,10 @@ struct AdminBatch : Operation, ListNode<AdminBatch> {
 
   // AdminQueue uses the following fields.
   //
+  // These two say whether any admin request is of that kind. The queue reads them in every iteration of the
+  // event loop, where a scan would make the time for a batch quadratic in its size.
+  bool depends_on_group_count = false;
+  bool changes_placements = false;
   // `cursor` is the position in `admin_requests` of the next request to validate and propose.
   std::size_t cursor = 0;
   std::size_t committed = 0;  // the number of admin requests whose outcome is final
