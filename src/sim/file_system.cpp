@@ -61,8 +61,13 @@ void FileSystem::corrupt(const std::string& path, std::uint64_t offset, std::uin
   const auto found = names_.find(path);
   ESC_ASSERT(found != names_.end() && offset < found->second->seen.size());
   Inode& inode = *found->second;
-  inode.seen[offset] ^= std::byte{xor_mask};
-  if (offset < inode.stable.size()) inode.stable[offset] ^= std::byte{xor_mask};
+  for (FileImage* image : {&inode.seen, &inode.stable}) {
+    if (offset >= image->size()) continue;
+    std::byte value{};
+    image->read(offset, {&value, 1});
+    value ^= std::byte{xor_mask};
+    image->write(offset, {&value, 1});
+  }
 }
 
 // --- files ---
@@ -100,15 +105,10 @@ int FileSystem::close(int fd) {
 int FileSystem::read(int fd, std::uint64_t offset, ByteSpan into, std::uint64_t& transferred) const {
   const Handle* h = handle(fd);
   if (h == nullptr) return EBADF;
-  const auto& bytes = h->inode->seen;
-  transferred = offset >= bytes.size() ? 0 : std::min<std::uint64_t>(into.size(), bytes.size() - offset);
-  if (transferred > 0) std::memcpy(into.data(), bytes.data() + offset, transferred);
+  const FileImage& image = h->inode->seen;
+  transferred = offset >= image.size() ? 0 : std::min<std::uint64_t>(into.size(), image.size() - offset);
+  if (transferred > 0) image.read(offset, into.first(transferred));
   return 0;
-}
-
-void FileSystem::apply(std::vector<std::byte>& image, std::uint64_t offset, ByteView bytes) {
-  if (image.size() < offset + bytes.size()) image.resize(offset + bytes.size());
-  if (!bytes.empty()) std::memcpy(image.data() + offset, bytes.data(), bytes.size());
 }
 
 int FileSystem::write(int fd, std::uint64_t offset, ByteView bytes) {
@@ -118,13 +118,13 @@ int FileSystem::write(int fd, std::uint64_t offset, ByteView bytes) {
   const std::uint64_t end = offset + bytes.size();
   const std::uint64_t growth = end > inode.seen.size() ? end - inode.seen.size() : 0;
   if (growth > 0 && capacity_ != UINT64_MAX && used_bytes() + growth > capacity_) return ENOSPC;
-  apply(inode.seen, offset, bytes);
+  inode.seen.write(offset, bytes);
   if (h->flags.direct_dsync) {
     // O_DSYNC covers only this write. Its ordering with an overlapping unsynced write is not modeled.
     for (const Unstable& u : inode.unstable)
       ESC_ASSERT_MSG(u.truncation || u.offset + u.bytes.size() <= offset || u.offset >= end,
                      "a durable write over an unstable one is not modelled");
-    apply(inode.stable, offset, bytes);
+    inode.stable.share(inode.seen, offset, bytes.size());
   } else {
     inode.unstable.push_back({offset, {bytes.begin(), bytes.end()}, false});
   }
@@ -146,7 +146,7 @@ void FileSystem::write_interrupted(int fd, std::uint64_t offset, ByteView bytes,
           {h->inode, offset, std::move(write.bytes), operations_ + prng_.below(kLateOperationsMax)});
       return;
     }
-    apply(inode.seen, offset, bytes);
+    inode.seen.write(offset, bytes);
   }
   inode.unstable.push_back(std::move(write));
 }
@@ -155,8 +155,8 @@ void FileSystem::write_interrupted(int fd, std::uint64_t offset, ByteView bytes,
 void FileSystem::land(const LateWrite& write) {
   Inode& inode = *write.inode;
   if (write.offset + write.bytes.size() > inode.stable.size()) return;  // the file has been truncated
-  apply(inode.seen, write.offset, write.bytes);
-  apply(inode.stable, write.offset, write.bytes);
+  inode.seen.write(write.offset, write.bytes);
+  inode.stable.write(write.offset, write.bytes);
 }
 
 void FileSystem::settle(int fd) {
@@ -164,7 +164,7 @@ void FileSystem::settle(int fd) {
   std::erase_if(late_writes_, [&](LateWrite& write) {
     if (write.inode != opened.inode) return false;
     // The write completes but is not synced.
-    apply(write.inode->seen, write.offset, write.bytes);
+    write.inode->seen.write(write.offset, write.bytes);
     write.inode->unstable.push_back({write.offset, std::move(write.bytes), false});
     return true;
   });
@@ -194,7 +194,7 @@ int FileSystem::punch(int fd, std::uint64_t offset, std::uint64_t length) {
   const std::uint64_t end = std::min<std::uint64_t>(offset + length, h->inode->seen.size());
   if (offset >= end) return 0;
   const std::vector<std::byte> zeroes(end - offset);
-  apply(h->inode->seen, offset, zeroes);
+  h->inode->seen.write(offset, zeroes);
   h->inode->unstable.push_back({offset, zeroes, false});
   return 0;
 }
@@ -207,7 +207,7 @@ int FileSystem::sync(int fd) {
     if (u.truncation) {
       inode.stable.resize(u.offset);
     } else {
-      apply(inode.stable, u.offset, u.bytes);
+      inode.stable.write(u.offset, u.bytes);
     }
   }
   inode.unstable.clear();
@@ -328,7 +328,7 @@ int FileSystem::list(const std::string& name, std::vector<io::DirectoryEntry>& e
 // --- crashes ---
 
 // Each sector of the write persists, is lost, or tears.
-void FileSystem::scatter(std::vector<std::byte>& image, const Unstable& write) {
+void FileSystem::scatter(FileImage& image, const Unstable& write) {
   const std::uint64_t fate = prng_.below(4);  // all, none, or sector by sector
   if (fate == 0) return;
   for (std::uint64_t at = 0; at < write.bytes.size();) {
@@ -337,7 +337,7 @@ void FileSystem::scatter(std::vector<std::byte>& image, const Unstable& write) {
     const std::uint64_t step = length;
     const std::uint64_t draw = fate == 1 ? 0 : prng_.below(8);
     if (draw == 7) length = prng_.below(length);
-    if (draw < 4 || draw == 7) apply(image, write.offset + at, ByteView(write.bytes).subspan(at, length));
+    if (draw < 4 || draw == 7) image.write(write.offset + at, ByteView(write.bytes).subspan(at, length));
     at += step;
   }
 }
@@ -399,9 +399,9 @@ FileSystem::Copy FileSystem::copy() const {
 void FileSystem::put_back(const Copy& copy) {
   wipe();
   directories_ = copy.directories;
-  for (const auto& [path, bytes] : copy.files) {
+  for (const auto& [path, image] : copy.files) {
     const auto inode = std::make_shared<Inode>();
-    inode->seen = inode->stable = bytes;
+    inode->seen = inode->stable = image;
     names_[path] = stable_names_[path] = inode;
   }
 }

@@ -1,1 +1,1 @@
-test_sources = files('clock_test.cpp', 'disk_test.cpp', 'network_test.cpp')
+test_sources = files('clock_test.cpp', 'disk_test.cpp', 'file_image_test.cpp', 'network_test.cpp')

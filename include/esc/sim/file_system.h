@@ -22,6 +22,7 @@
 #include "esc/base/prng.h"
 #include "esc/base/result.h"
 #include "esc/io/disk.h"
+#include "esc/sim/file_image.h"
 
 namespace esc::sim {
 
@@ -73,7 +74,7 @@ class FileSystem {
   void wipe();
   // A snapshot of the stable contents. copy() takes it, and put_back() restores it while no file is open.
   struct Copy {
-    std::map<std::string, std::vector<std::byte>> files;
+    std::map<std::string, FileImage> files;
     std::set<std::string> directories;
   };
   [[nodiscard]] Copy copy() const;
@@ -115,8 +116,8 @@ class FileSystem {
     bool truncation = false;  // if true, the file is truncated to `offset` bytes
   };
   struct Inode {
-    std::vector<std::byte> seen;
-    std::vector<std::byte> stable;
+    FileImage seen;
+    FileImage stable;
     std::vector<Unstable> unstable;
   };
   // An O_DIRECT write that was in flight when its process was killed. The write completes when operations()
@@ -142,7 +143,6 @@ class FileSystem {
   };
   using Names = std::map<std::string, std::shared_ptr<Inode>>;
 
-  static void apply(std::vector<std::byte>& image, std::uint64_t offset, ByteView bytes);
   static void apply(Names& names, const NameChange& change);
   // Applies a late write to both the visible and the stable image.
   void land(const LateWrite& write);
@@ -151,7 +151,7 @@ class FileSystem {
   // Simulates a power failure by undoing a random number of the newest unsynced directory renames.
   void cut_directory_renames();
   // Applies a random subset of the write's sectors to `image`, some of them only partly.
-  void scatter(std::vector<std::byte>& image, const Unstable& write);
+  void scatter(FileImage& image, const Unstable& write);
   void cut_power(Inode& inode);
   // Simulates a power failure by keeping a random prefix of each directory's unsynced changes.
   void cut_names();
