@@ -46,7 +46,7 @@ dep_gtest_nomain = dependency('gtest')
 dep_benchmark = dependency('benchmark')
 
 sanitized = get_option('b_sanitize') != 'none'
-# Instrumented templates (GoogleTest's macros, Beast, fmt) are slow to optimise, so sanitizer builds do not optimise test code.
+# Instrumented templates (GoogleTest's macros, Beast, fmt) are slow to optimise, so sanitizer builds optimise little test code.
 quickly_built = sanitized ? ['optimization=0'] : []
 # Code outside the data path gets less optimisation, which saves a third of its compile time. It takes no part in link-time
 # optimisation, so that ccache keeps its machine code and a link does not generate it again.
@@ -74,7 +74,8 @@ modules = [
   'app',
 ]
 # Sanitized code takes three times as long to compile with optimisation. That pays only for the modules in which the tests spend their time.
-optimised_under_sanitizers = ['base', 'ring', 'raft', 'logfmt', 'dedup', 'sim', 'wal', 'store', 'replica']
+optimised_under_sanitizers = ['base', 'ring', 'raft', 'wire', 'logfmt', 'dedup', 'catalog', 'sim', 'coord', 'wal', 'store', 'peer',
+                              'txn', 'replica', 'controller', 'broker', 'shard']
 libraries = {}  # name -> declared dependency, with everything below it
 foreach module : modules
   module_sources = []

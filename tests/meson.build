@@ -13,6 +13,8 @@ slow_tests = {
   'store': ['CompactedTwinTest.*', 'TwinTest.*'],
   'wal': ['Truncation.the_log_after_any_crash_*', 'Crash.while_excess_segments_are_removed'],
 }
+# These tests spend their time in their own code, and run about eight times as fast when sanitizer builds optimise it.
+optimised_tests = ['coord', 'raft', 'store']
 # The tests that run a second time, with the epoll backend of the event loop. The excluded ones test features of io_uring.
 epoll_tests = {
   'io': '-*Calls.*:CallsGuard.*:ZeroCopy.*:Disk.writes_from_registered_memory_*:Wake.a_loop_that_has_not_started_*:PosixFiles.*',
@@ -34,7 +36,8 @@ foreach module : modules
       needs += libraries[need]
     endforeach
     program = executable('test_' + module, test_sources, include_directories: include_directories('.'),
-                         dependencies: needs + test_deps + [dep_gtest, threads], override_options: quickly_built)
+                         dependencies: needs + test_deps + [dep_gtest, threads],
+                         override_options: module in optimised_tests ? [] : quickly_built)
     unit_tests += program
     slow = slow_tests.get(module, [])
     test(module, program, args: '--gtest_filter=-' + ':'.join(slow), protocol: 'gtest', suite: 'unit', timeout: 600,

@@ -40,7 +40,7 @@ escsim_library_sources = files(
 # The simulator is a library, which escsim and tests/failover both link.
 escsim_needs = [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_fmt, threads]
 escsim_library = declare_dependency(
-  link_with: static_library('escsim', escsim_library_sources, dependencies: escsim_needs, override_options: quickly_built),
+  link_with: static_library('escsim', escsim_library_sources, dependencies: escsim_needs),
   include_directories: include_directories('escsim'), dependencies: escsim_needs)
 escsim_sources = files('escsim/main.cpp')
 
