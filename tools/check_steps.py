@@ -25,7 +25,7 @@ from check_simulator import SEEDS_FRESH, SEEDS_SANITIZED, run_sanitized_seeds, r
 from check_tidy import run_tidy
 from check_unit import FUZZ_SECONDS, SANITIZER_ENVIRONMENT, run_exhaustive, run_fuzzers, run_meson_tests
 
-MINUTES = 85        # the default limit for a whole run, which allows for slow processors and an empty compiler cache
+MINUTES = 150       # the default limit for a whole run, which allows for slow processors and an empty compiler cache
 MINUTES_LONG = 480
 SLOWNESS = 3        # a step may take this many times its own limit, on a machine that others share
 SLOWNESS_LONG = 16
@@ -39,7 +39,7 @@ RULES = ("tools/check_layers.py", "tools/check_format.py", "tools/check_layers_t
          "tools/run_test_test.py")
 
 SHORT = ["rules", "asan-build", "smoke", "unit", "seeds"]
-REST = ["release", "clients", "e2e", "profiles", "sim", "released", "package", "slow-unit", "fuzz-build", "fuzz", "tsan-build", "tsan", "lint",
+REST = ["release", "clients", "e2e", "profiles", "released", "sim", "package", "slow-unit", "fuzz-build", "fuzz", "tsan-build", "tsan", "lint",
         "tidy"]
 
 
@@ -119,7 +119,7 @@ class Check:
         return run_tidy(runner, self.base, with_critical=not self.only_changed)
 
     def steps(self) -> list[Step]:
-        """Steps that compute run in this order."""
+        """Steps that compute run in this order. The builds come first, so that a step that waits always has other work beside it."""
         return [
             Step("rules", "source rules (layers, purity, sizes, banned words), formatting, and the tests of these tools", run_rules,
                  "the log names each file, line and rule; to format: tools/check_format.py --fix", 2, waits=True),
@@ -139,15 +139,15 @@ class Check:
                  "to run one test: tools/test --variant release NAME --keep", 25, ("release",), ("clients",), waits=True),
             Step("profiles", "the release binary accepts every tuning profile", run_profiles,
                  "reproduce with: build/release/escd --data DIR --profile NAME --check-config", 1, ("release",)),
-            Step("sim", f"the simulator: {SEEDS_FRESH} fresh seeds, fixed seeds, regression seeds, injected bugs", run_simulator,
-                 "replay: build/release/escsim --seed S --logs; an injected bug: --seed S --inject NAME", 25, ("release",)),
             Step("released", "the earlier releases from git history, for the upgrade tests", build_released,
                  "reproduce with: tools/build released-VERSION; in a shallow clone first: git fetch --unshallow", 15),
+            Step("sim", f"the simulator: {SEEDS_FRESH} fresh seeds, fixed seeds, regression seeds, injected bugs", run_simulator,
+                 "replay: build/release/escsim --seed S --logs; an injected bug: --seed S --inject NAME", 25, ("release",)),
             Step("package", "the Debian package and the portable archive under systemd in bare roots; the container image under Podman; "
                  "the console built by Debian 12's Node.js; "
                  "the commands of the operator guides on four servers; upgrades from earlier releases", self.package,
                  "to run one test: tools/package/test.py bookworm; tests/e2e/run --filter operate --filter upgrade", 25, ("release", "released"),
-                 waits=True),
+                 ("e2e",), waits=True),
             Step("slow-unit", "the slow unit tests under sanitizers", run_slow_tests, "to run one test: tools/test --variant asan NAME", 25),
             Step("fuzz-build", "fuzz targets and micro-benchmarks with sanitizers", build("asan", "fuzzers", "benchmarks"),
                  "reproduce with: tools/build --werror asan fuzzers benchmarks", 20),
