@@ -12,6 +12,9 @@ void Core::follow(const Message& message, Effects& effects) {
   if (role_ != Role::follower || leader_ != message.from) {
     become_follower(hard_state_.term, message.from, effects);
   }
+  // A log that ends in the leader's term is a prefix of the leader's log (Raft 5.3). After a restart, the
+  // driver may have no memory to receive these entries again, and only their commit frees any.
+  if (log_.last_term() == hard_state_.term) verified_ = log_.last_index();
   leader_contact_ = now_;
   leader_contact_valid_ = true;
   pre_vote_rounds_ = 0;

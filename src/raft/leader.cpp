@@ -365,6 +365,7 @@ void Core::on_heartbeat_reply(const Message& message, const HeartbeatReply& repl
       }
       break;
     case ProgressState::replicate:
+      peer->next = std::max(peer->next, reply.received.next());
       // Two rounds without sending, and what was sent has not arrived: it was lost.
       if (reply.received < peer->next.prev() && reply.round > peer->activity_round + 1) {
         peer->become_probe(std::max(peer->match, reply.received).next());

@@ -240,6 +240,35 @@ TEST_F(Paper, s53_a_late_copy_of_an_old_message_truncates_nothing) {
   EXPECT_EQ(core(k1).last_index(), Index(6));
 }
 
+TEST_F(Paper, s53_after_a_restart_only_a_log_that_ends_in_the_leaders_term_is_known_to_match) {
+  for (const auto& [leader_term, matching] : {std::pair{Term(1), Index(3)}, {Term(2), Index(0)}}) {
+    build();
+    inject(k2, k1, Term(1), append(0, 0, 3, 1), entries(3, 1));
+    cluster_->finish_writes(k1);
+    cluster_->crash(k1);
+    cluster_->restart(k1);
+    inject(k2, k1, leader_term, Heartbeat{.round = 1});
+    const auto replies = in_flight<HeartbeatReply>(k1, k2);
+    ASSERT_EQ(replies.size(), 1u);
+    EXPECT_EQ(replies[0].received, matching);
+    EXPECT_EQ(replies[0].durable, matching);
+  }
+}
+
+TEST_F(Paper, s53_entries_that_a_heartbeat_reply_acknowledges_are_not_sent_again) {
+  build();
+  elect(k1);
+  const Index before = core(k1).last_index();
+  ASSERT_TRUE(cluster_->propose(k1, 3).has_value());
+  cluster_->deliver_all();
+  cluster_->connected(k1, k2);
+  // A delayed reply ends the probe. Its closed window stops the leader from sending the entries again.
+  inject(k2, k1, term(), HeartbeatReply{.received = before, .window = Window{.freeing = true}});
+  cluster_->network().clear();
+  inject(k2, k1, term(), HeartbeatReply{.received = before + 3});
+  EXPECT_TRUE(in_flight<AppendEntries>(k1, k2).empty());
+}
+
 // The logs of figure 7: whatever the follower has, it ends up with the leader's log.
 class Figure7 : public Paper, public ::testing::WithParamInterface<std::vector<std::uint64_t>> {};
 

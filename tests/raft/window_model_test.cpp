@@ -26,6 +26,7 @@ enum class Flaw : Small {
   commit_not_sent,
   growth_not_reported,
   waits_for_old_terms,
+  own_term_not_verified,
   never_exceeds
 };
 struct Rules {
@@ -61,6 +62,7 @@ struct State {
   Small noop = 1;  // nothing commits before the follower has this entry
 
   Small received = 0;
+  Small verified = 0;  // the follower knows that its log matches up to here
   Small applied = 0;
   Small freed = 0;
   bool freeing = false;
@@ -109,7 +111,7 @@ class Search {
     const auto room = static_cast<Small>(kRing - std::min(kRing, bytes(s.freed, s.received)));
     const bool will_commit =
         s.freed < s.applied || s.received >= s.noop || rules_.flaw == Flaw::waits_for_old_terms;
-    return {s.received, room, room < kFrame && will_commit};
+    return {s.verified, room, room < kFrame && will_commit};
   }
   void respond(State& s) const {
     s.up.push(reply(s));
@@ -135,14 +137,16 @@ class Search {
   }
   void follower_receives(State& s, Note note) const {
     if (note.index > s.received + 1) return;
-    if (note.index > s.received) {
-      const Small size = rules_.sizes[s.received];
+    if (s.received >= s.noop && rules_.flaw != Flaw::own_term_not_verified) s.verified = s.received;
+    if (note.index > s.verified) {  // an entry needs memory even if the follower already has it
+      const Small size = rules_.sizes[note.index - 1];
       const Small held = bytes(s.freed, s.received);
       const bool stuck = s.applied == s.freed && note.index <= s.noop;
       s.dropped = !stuck && held + (size > kFrame ? 0 : size) > kRing;
-      if (!s.dropped) ++s.received;
+      if (!s.dropped) s.verified = note.index;
+      s.received = std::max(s.received, s.verified);
     }
-    s.applied = std::max(s.applied, std::min(note.value, s.received));
+    s.applied = std::max(s.applied, std::min(note.value, s.verified));
     respond(s);
   }
   void leader_receives(State& s, Note note) const {
@@ -174,7 +178,7 @@ class Search {
     });
     // Only a fault may make progress depend on the heartbeat timer.
     step(from.faults > 0 && from.down.count + from.up.count == 0, [&](State& s) {
-      if (s.sent > s.received) return probe(s);
+      if (s.sent > s.verified) return probe(s);
       s.down.push({0, s.commit});
     });
     if (from.faults < rules_.faults) inject_faults(from);
@@ -196,6 +200,12 @@ class Search {
     // After an election, the last entry is the new leader's no-op, and messages of the old term are ignored.
     fault(from.received < last_, [&](State& s) {
       s.noop = last_;
+      s.down = s.up = {};
+      probe(s);
+    });
+    // A follower that restarts keeps its entries, but knows only of the committed ones that they match.
+    fault(from.known.index < last_, [&](State& s) {
+      s.verified = s.applied;
       s.down = s.up = {};
       probe(s);
     });
@@ -247,6 +257,7 @@ TEST(WindowModel, each_rule_is_necessary) {
   EXPECT_TRUE(Search({{2, 2, 2}, 0, Flaw::commit_not_sent}).deadlocks());
   EXPECT_TRUE(Search({{2, 2, 2}, 0, Flaw::growth_not_reported}).deadlocks());
   EXPECT_TRUE(Search({{2, 2, 2}, 1, Flaw::waits_for_old_terms}).deadlocks());
+  EXPECT_TRUE(Search({{2, 2, 2}, 1, Flaw::own_term_not_verified}).deadlocks());
   EXPECT_TRUE(Search({{1, kRing + 1}, 0, Flaw::never_exceeds}).deadlocks());
 }
 

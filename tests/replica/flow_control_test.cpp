@@ -91,6 +91,23 @@ TEST_F(FlowControl, a_ring_full_of_an_earlier_terms_entries_does_not_block_the_n
   EXPECT_TRUE(replicated());
 }
 
+// The leader has no acknowledgment for the entries, and the follower has no memory to receive them again.
+TEST_F(FlowControl, a_follower_that_restarts_with_a_full_ring_continues_in_the_same_term) {
+  ASSERT_NO_FATAL_FAILURE(start(kFeatureLevelMax));
+  const Term term = leader_->group->core().term();
+  world_.network.block(follower_->number, leader_->number);
+  produce(40, 8000);
+  world_.run_for(100 * kMillisecond);
+  world_.network.reset(follower_->number, leader_->number);
+  follower_->crash();
+  follower_->options.ring_memory = ByteSpan(follower_->memory, kRingBytes / 4);
+  world_.network.unblock_all();
+  world_.boot(follower_->number);
+  ASSERT_GT(follower_->group->core().last_index(), leader_->group->commit_index() + 10);
+  EXPECT_TRUE(replicated());
+  EXPECT_EQ(leader_->group->core().term(), term);
+}
+
 // The positions are in the message header, the entry header, the batch's leader epoch and its records.
 TEST_F(FlowControl, a_bit_that_flips_on_the_link_is_never_acknowledged) {
   ASSERT_NO_FATAL_FAILURE(start(kFeatureLevelMax));
