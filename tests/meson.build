@@ -13,7 +13,7 @@ slow_tests = {
   'store': ['CompactedTwinTest.*', 'TwinTest.*'],
   'wal': ['Truncation.the_log_after_any_crash_*', 'Crash.while_excess_segments_are_removed'],
 }
-# These tests spend their time in their own code, and run about eight times as fast when sanitizer builds optimise it.
+# These tests spend their time in their own code, and run three to eight times as fast when sanitizer builds optimise it.
 optimised_tests = ['coord', 'raft', 'store']
 # The tests that run a second time, with the epoll backend of the event loop. The excluded ones test features of io_uring.
 epoll_tests = {

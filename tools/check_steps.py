@@ -119,7 +119,7 @@ class Check:
         return run_tidy(runner, self.base, with_critical=not self.only_changed)
 
     def steps(self) -> list[Step]:
-        """Steps that compute run in this order. The builds come first, so that a step that waits always has other work beside it."""
+        """Steps that compute run in this order. The release builds come early, so that other work can run beside their tests."""
         return [
             Step("rules", "source rules (layers, purity, sizes, banned words), formatting, and the tests of these tools", run_rules,
                  "the log names each file, line and rule; to format: tools/check_format.py --fix", 2, waits=True),

@@ -156,7 +156,7 @@ void FileSystem::land(const LateWrite& write) {
   Inode& inode = *write.inode;
   if (write.offset + write.bytes.size() > inode.stable.size()) return;  // the file has been truncated
   inode.seen.write(write.offset, write.bytes);
-  inode.stable.write(write.offset, write.bytes);
+  inode.stable.share(inode.seen, write.offset, write.bytes.size());
 }
 
 void FileSystem::settle(int fd) {
