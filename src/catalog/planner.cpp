@@ -172,6 +172,7 @@ class Planner::Pass {
     cluster_.emplace(catalog_, input_.options, input_.reports);
     for (auto& [id, node] : cluster_->nodes()) {
       if (is_injected(InjectedBug::racks_ignored)) node.rack = id;
+      if (is_injected(InjectedBug::free_space_ignored)) node.free_bytes = INT64_MAX;
       if (factor_ != 0 && node.stays && node.report == nullptr &&
           (has_lasted(Condition::node_down, id.value()) || is_injected(InjectedBug::repair_without_delay)))
         failed_.push_back(&node);
@@ -296,6 +297,7 @@ class Planner::Pass {
   }
 
   bool redirect() {
+    if (is_injected(InjectedBug::stalled_copy_kept)) return false;
     for (GroupLoad& group : groups()) {
       NodeLoad* const node = may_move(group) ? group.receiver() : nullptr;
       if (node == nullptr || !node->stalls) continue;
@@ -471,6 +473,7 @@ class Planner::Pass {
   }
 
   [[nodiscard]] bool exceeds_disks(const GroupLoad& group) const {
+    if (is_injected(InjectedBug::large_group_kept)) return false;
     return has_spare_nodes() && std::ranges::any_of(cluster_->usable(), [&](const NodeLoad* node) {
              const std::uint64_t disk = node->report->data_disk.total_bytes;
              return disk > 0 && std::cmp_greater(group.bytes, disk / kGroupsPerDiskMin);
@@ -478,6 +481,7 @@ class Planner::Pass {
   }
 
   [[nodiscard]] bool needs_another_core(const GroupLoad& group) const {
+    if (is_injected(InjectedBug::busy_core_ignored)) return false;
     const NodeReport& report = *group.leader->report;
     const ReportedReplica* const replica = group.leader->replica_of(group.id);
     std::set<CoreId> used;

@@ -62,9 +62,7 @@ void ClusterTest::TearDown() {
   if (HasFailure()) std::cout << cluster_->log();
 }
 
-void ClusterTest::expect_detection(replica::InjectedBug bug, std::string_view sign,
-                                   const std::function<void()>& script) {
-  injected_bug_ = bug;
+void ClusterTest::expect_failure(std::string_view sign, const std::function<void()>& script) {
   omit_final_read();
   testing::TestPartResultArray results;
   std::string failures;

@@ -65,13 +65,17 @@ class ClusterTest : public testing::Test {
 
   // Runs a test's script with the bug in every node. The model or the script must report a failure that
   // contains `sign`.
-  void expect_detection(replica::InjectedBug bug, std::string_view sign, const std::function<void()>& script);
+  void expect_detection(auto bug, std::string_view sign, const std::function<void()>& script) {
+    inject_ = [bug](shard::ShardOptions& options) { escsim::switch_on(options, bug); };
+    expect_failure(sign, script);
+  }
   // Applies the bug of expect_detection(), if any. start() does this for its own cluster.
-  void inject(shard::ShardOptions& options) const { escsim::switch_on(options, injected_bug_); }
+  void inject(shard::ShardOptions& options) const { inject_(options); }
 
   void check_acknowledged_records();
 
  private:
+  void expect_failure(std::string_view sign, const std::function<void()>& script);
   // Returns null unless the Raft group that has the partition has a leader.
   [[nodiscard]] const Host* leader_of(TopicPartition wanted) const;
 
@@ -82,7 +86,7 @@ class ClusterTest : public testing::Test {
   TopicPartition partition_;
   Term first_term_;
   bool final_read_ = true;
-  replica::InjectedBug injected_bug_ = replica::InjectedBug::none;
+  std::function<void(shard::ShardOptions&)> inject_ = [](shard::ShardOptions&) {};
 };
 
 // The seeds differ in the number of cores and Raft groups, in the node that leads, and in the moment of the

@@ -17,6 +17,10 @@ enum class InjectedBug : std::uint8_t {
   topic_factor_ignored,  // gives all Raft groups the replication factor of the cluster
   load_ignored,          // moves no replica to even out the nodes
   leaders_ignored,       // does not even out the preferred leaders
+  stalled_copy_kept,     // waits forever for a copy that does not advance
+  free_space_ignored,    // moves replicas to nodes without disk space
+  large_group_kept,      // does not split a Raft group that is too large for the disks
+  busy_core_ignored,     // does not split a Raft group whose core is busy
 };
 
 }  // namespace esc::catalog

@@ -46,6 +46,7 @@ class SimDisk final : public io::Disk {
   // Passes completed operations to `deliver` instead of calling `done`, so that an event loop can call `done`
   // in its next iteration.
   void set_deliver(std::function<void(io::DiskOp&)> deliver) { deliver_ = std::move(deliver); }
+  [[nodiscard]] io::DiskSpace space() const { return file_system_.reported_space(); }
   [[nodiscard]] std::size_t in_flight() const { return in_flight_.size(); }
   [[nodiscard]] std::uint64_t completed() const { return completed_; }
 

@@ -22,6 +22,7 @@
 #include "esc/base/prng.h"
 #include "esc/base/result.h"
 #include "esc/io/disk.h"
+#include "esc/io/disk_report.h"
 #include "esc/sim/file_image.h"
 
 namespace esc::sim {
@@ -65,6 +66,9 @@ class FileSystem {
   // Limits the total size of all files. A write that would exceed it fails with ENOSPC.
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
   [[nodiscard]] std::uint64_t used_bytes() const;
+  // Sets the size and the free space that the node sees, which are otherwise unknown. They limit no write.
+  void report_space(io::DiskSpace space) { reported_space_ = space; }
+  [[nodiscard]] io::DiskSpace reported_space() const { return reported_space_; }
   [[nodiscard]] std::size_t open_handles() const { return handles_.size(); }
   // Simulates bit rot by flipping bits of one byte in both images. Asserts that `offset` is inside the file.
   void corrupt(const std::string& path, std::uint64_t offset, std::uint8_t xor_mask);
@@ -167,6 +171,7 @@ class FileSystem {
   std::vector<LateWrite> late_writes_;
   int next_fd_ = 1000;
   std::uint64_t capacity_ = UINT64_MAX;
+  io::DiskSpace reported_space_;
   // The number of operations left before all fail; see break_after().
   std::uint64_t fuse_ = UINT64_MAX;
   std::uint64_t operations_ = 0;

@@ -50,7 +50,7 @@ struct SimLoopOptions {
 
 class SimTransport;
 
-class SimLoop final : public io::Loop {
+class SimLoop final : public io::Loop, public io::DiskReporter {
  public:
   SimLoop(SimClock& clock, Network& network, FileSystem& files, const HostClock& host_clock, Prng prng,
           const SimLoopOptions& options);
@@ -89,6 +89,9 @@ class SimLoop final : public io::Loop {
   void wake_from(Loop&) override { wake(); }
   [[nodiscard]] std::uint32_t connections_open() const override { return open_; }
   [[nodiscard]] std::uint32_t disk_ops_in_flight() const override;
+
+  // io::DiskReporter
+  [[nodiscard]] io::DiskReport report_disk() const override { return {.space = {.data = disk_.space()}}; }
 
   // io::Disk
   void submit(io::DiskOp& op) override { disk_.submit(op); }
