@@ -186,6 +186,24 @@ TEST_F(SnapshotResume, a_compacted_partition_keeps_its_old_segments_until_the_ne
   static_cast<void>(catch_up());
 }
 
+// Only the first leader has removed the offsets 100 to 149. Such records may also belong to aborted
+// transactions that its checkpoint no longer lists.
+TEST_F(SnapshotResume, records_of_another_leader_do_not_count_as_compacted) {
+  away_->crash();
+  ClusterNode& compacting = *world_.leader();
+  ASSERT_NO_FATAL_FAILURE(append_keyed(0, 150));
+  ASSERT_NO_FATAL_FAILURE(append_keyed(100, 250));
+  compacting.group->find(kLogged)->set_compaction(CompactionRules{.dirty_permille = 0});
+  world_.run_for(2 * kSecond);
+  ASSERT_GT(compacting.group->find(kLogged)->log().compacted_until(), Offset(200));
+  world_.boot(away_->number);
+  ASSERT_TRUE(world_.run_until([&] { return stored() > Offset(20); }));
+  compacting.crash();
+  ASSERT_TRUE(world_.run_until([&] { return away_->group->caught_up(); }, 60 * kSecond));
+  EXPECT_EQ(stored(), Offset(300));
+  EXPECT_LT(away_->group->find(kLogged)->log().compacted_until(), Offset(100));
+}
+
 // The survivor may lack records that the new replica has already copied.
 TEST_F(SnapshotResume, a_partial_copy_is_rejected_after_a_forced_reconfiguration) {
   world_.replace_disk(away_->number);

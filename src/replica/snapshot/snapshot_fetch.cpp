@@ -73,6 +73,7 @@ std::uint32_t SnapshotFetch::request(std::uint16_t kind, const Request& message)
   ++tag_;
   waiting_ = true;
   asked_at_ = now;
+  asked_in_ = group_.log.core().term();
   return 1;
 }
 
@@ -151,6 +152,7 @@ void SnapshotFetch::on_state(ByteView payload, std::uint64_t tag) {
     return give_up("the leader's checkpoint cannot be decoded");
   }
   checkpoint_ = std::move(*decoded);
+  checkpoint_term_ = asked_in_;
   checkpoint_.drop_child_partitions();
   state_ = std::vector<std::byte>();
   if (group_.context.is_injected(InjectedBug::compaction_not_reported)) {
@@ -289,6 +291,9 @@ void SnapshotFetch::on_records(ByteView payload, std::uint64_t tag) {
   count_response(message->records.size());
   if (message->code != Errc::ok)
     return give_up("the leader no longer has the records that its checkpoint refers to");
+  // Nodes compact independently, so another leader may still have records that the checkpoint has forgotten.
+  if (asked_in_ != checkpoint_term_ && message->offset < record.state.compacted_until)
+    return give_up("the leader has changed during the copy of a compacted partition");
   if (batch_bytes_ == 0) records_.clear();
   records_.insert(records_.end(), message->records.begin(), message->records.end());
   records_used_ = 0;

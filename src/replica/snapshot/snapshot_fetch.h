@@ -7,7 +7,8 @@
 //   ids         fetch the missing event ids (IdFetch)
 //   checkpoint  write a checkpoint of the leader's Raft index
 //
-// After a lost connection or a leader change, only the last request is repeated. After a restart, the next
+// After a lost connection or a leader change, only the last request is repeated. Compacted records must come
+// from the leader that sent the checkpoint, so a leader change may end the fetch. After a restart, the next
 // fetch continues where the files of the last checkpoint end.
 //
 // Threading: the Raft group's CPU core. Memory: the checkpoint and the data of one request, freed at the end.
@@ -83,11 +84,13 @@ class SnapshotFetch {
   Phase phase_ = Phase::state;
   bool waiting_ = false;  // a response is outstanding
   Nanos asked_at_ = 0;
+  Term asked_in_;
   std::uint64_t tag_ = 0;
   Nanos timeout_;
   std::uint64_t timeout_raised_at_tag_ = 0;  // requests up to this tag had a shorter timeout
   std::vector<std::byte> state_;
   Checkpoint checkpoint_;
+  Term checkpoint_term_;    // of the leader that sent it
   std::size_t cursor_ = 0;  // partition being fetched
   std::set<PartitionId> from_its_beginning_;
   std::set<PartitionId> outdated_;  // partitions that must start over when the cursor reaches them
