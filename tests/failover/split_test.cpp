@@ -100,6 +100,11 @@ class RaftGroupSplit : public ReplicaMove {
     node(3).crash(sim::CrashKind::power);
     cluster().network().unblock_all();
     outrun_wal();
+    // In the same term, a heartbeat would commit the entry before the snapshot begins.
+    node(2).crash(sim::CrashKind::process);
+    node(2).boot();
+    cluster().run_until("the parent has a new leader",
+                        [this] { return cluster().leader(group()) != nullptr; });
     node(3).boot();
     await_split();
     EXPECT_EQ(cluster().count_log(node(3), "group_split", "partitions=1"), 1U);
