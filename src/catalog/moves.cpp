@@ -153,12 +153,10 @@ std::string removal_problem(const Catalog& catalog, NodeId node) {
   return {};
 }
 
-bool moved_groups_omit(const Catalog& catalog, const ClusterReports& reports, NodeId node, Index since) {
-  return std::ranges::all_of(catalog.placements(), [&](const auto& entry) {
-    const LedGroup* const led = newest_report(reports, entry.first);
-    return led != nullptr && led->catalog_index >= since &&
-           std::ranges::find(led->members, node, &ReportedMember::node) == led->members.end();
-  });
+bool leader_omits(const ClusterReports& reports, RaftGroupId group, NodeId node, Index since) {
+  const LedGroup* const led = newest_report(reports, group);
+  return led != nullptr && led->catalog_index >= since &&
+         std::ranges::find(led->members, node, &ReportedMember::node) == led->members.end();
 }
 
 }  // namespace esc::catalog

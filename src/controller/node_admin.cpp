@@ -5,6 +5,7 @@
 #include "esc/catalog/placement.h"
 #include "esc/catalog/planner.h"
 #include "esc/catalog/replication_factor.h"
+#include "esc/peer/node_links.h"
 #include "esc/raft/core.h"
 
 namespace esc::controller {
@@ -304,16 +305,29 @@ void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
     if (propose(SetNodes{rest}, index)) nobody_counts_ = NodeId(0);
   } else if (now >= next_check_) {
     next_check_ = now + kCheckInterval;
-    if (catalog::moved_groups_omit(master, host_.reports(), leaving->node, leaving_since_) ||
-        host_.injected_bug == InjectedBug::node_removed_early)
-      check_leaving(leaving->node);
+    check_leaving(master, leaving->node);
   }
 }
 
-// Checks whether all other Raft groups have committed the node's removal.
-void NodeAdmin::check_leaving(NodeId node) {
+// Checks whether all Raft groups have committed the node's removal. The reports of the leaders decide,
+// because a local replica can be outdated. That replica decides only if no report can be expected: at an
+// earlier feature level, or for a Raft group that may never have started.
+void NodeAdmin::check_leaving(const catalog::Catalog& master, NodeId node) {
+  const catalog::ClusterReports reports = host_.reports();
+  const auto omits = [&](RaftGroupId id) {
+    return catalog::leader_omits(reports, id, node, leaving_since_) ||
+           (host_.injected_bug == InjectedBug::node_removed_early && master.placement(id) != nullptr);
+  };
+  for (const auto& [id, placement] : master.placements())
+    if (!omits(id)) return;
+  std::vector<RaftGroupId> unreported;
+  for (RaftGroupId id(0); id.value() < host_.options.groups; ++id) {
+    if (omits(id)) continue;
+    if (group_.level() >= peer::kLevelOfNodeLinks && host_.had_leader(id)) return;
+    unreported.push_back(id);
+  }
   checking_ = true;
-  host_.find_member(node, [this, node](bool is_member) {
+  host_.find_member(node, std::move(unreported), [this, node](bool is_member) {
     checking_ = false;
     nobody_counts_ = is_member ? NodeId(0) : node;
   });

@@ -67,7 +67,7 @@ class NodeAdmin {
   [[nodiscard]] bool has_all_members(const NodeList& nodes) const;
   void finish_drain(const catalog::Catalog& master);
   void finish_removal(Nanos now, const catalog::Catalog& master);
-  void check_leaving(NodeId node);
+  void check_leaving(const catalog::Catalog& master, NodeId node);
 
   const Host& host_;
   replica::RaftGroup& group_;

@@ -326,6 +326,8 @@ raft::Incarnation RaftGroup::incarnation() const {
 
 bool RaftGroup::may_count(NodeId node) const {
   const raft::Core& core = parts_->log.core();
+  if (core.leader() == NodeId(0) || core.configuration().voters.empty())
+    return parts_->membership == nullptr || parts_->membership->group_has_started();
   return core.configuration().contains(node) || core.configurations().current_index() > core.commit_index();
 }
 

@@ -154,7 +154,7 @@ TEST_F(Moves, a_node_can_be_removed_after_its_raft_groups_have_left_it) {
   ASSERT_TRUE(ends(outdated));
   EXPECT_EQ(removal_problem(catalog_, NodeId(1)), "");
   const auto omitted = [&](const ClusterReports& reports) {
-    return moved_groups_omit(catalog_, reports, NodeId(1), catalog_.applied());
+    return leader_omits(reports, kMoved, NodeId(1), catalog_.applied());
   };
   EXPECT_TRUE(omitted(led_by({3, 4, 5})));
   EXPECT_FALSE(omitted(outdated));

@@ -47,9 +47,8 @@ using ClusterReports = std::map<NodeId, NodeReport>;
 [[nodiscard]] std::string addition_problem(const Catalog& catalog, const NodeOptions& options);
 // Returns the reason why the placements do not allow the removal of the node, or an empty string if they do.
 [[nodiscard]] std::string removal_problem(const Catalog& catalog, NodeId node);
-// Returns true if the leader of every moved Raft group omits the node, and follows a catalog that has at
+// Returns true if the Raft group's leader reports members without the node, and follows a catalog that has at
 // least the index `since`. A leader with an older catalog could still add the node.
-[[nodiscard]] bool moved_groups_omit(const Catalog& catalog, const ClusterReports& reports, NodeId node,
-                                     Index since);
+[[nodiscard]] bool leader_omits(const ClusterReports& reports, RaftGroupId group, NodeId node, Index since);
 
 }  // namespace esc::catalog

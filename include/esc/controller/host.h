@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "esc/base/bug_injection.h"
 #include "esc/catalog/moves.h"
@@ -36,8 +37,9 @@ struct Host {
   // Returns true if this node has seen a leader of the Raft group since it started.
   std::function<bool(RaftGroupId)> had_leader;
   std::function<catalog::ClusterReports()> reports;
-  // Calls `then` with true if a Raft group that has never been moved may still count the node as a member.
-  std::function<void(NodeId, std::function<void(bool)> then)> find_member;
+  // Calls `then` with true if the local replica of one of the Raft groups may still count the node as a
+  // member.
+  std::function<void(NodeId, std::vector<RaftGroupId>, std::function<void(bool)> then)> find_member;
   std::function<void(catalog::Limit, const std::string& subject)> count_rejection;
 };
 

@@ -174,8 +174,8 @@ class RaftGroup final {
   void set_copy_rate(std::uint64_t bytes_per_second);
   // Transfers leadership to the preferred leader without the usual delay.
   void hurry_balance();
-  // Returns true if `node` may still be a member. While a membership change is uncommitted, returns true for
-  // every node.
+  // Returns true if `node` may still be a member. Returns true for every node while a membership change is
+  // uncommitted, and while this replica of a started Raft group knows no leader or no members.
   [[nodiscard]] bool may_count(NodeId node) const;
   // Returns true if `node` is connected.
   [[nodiscard]] bool linked(NodeId node) const;

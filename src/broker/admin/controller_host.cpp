@@ -21,11 +21,11 @@ Limit limit_of(catalog::Limit limit) {
   ESC_UNREACHABLE("limit of the catalog");
 }
 
-// The local replicas suffice, because a Raft group that has never been moved is on every node.
-void find_member(Router& router, NodeId node, std::function<void(bool)> then) {
-  const auto counts = [node](CoreContext& target) {
+void find_member(Router& router, NodeId node, std::vector<RaftGroupId> groups,
+                 std::function<void(bool)> then) {
+  const auto counts = [node, groups = std::move(groups)](CoreContext& target) {
     return std::ranges::any_of(target.local_groups(), [&](const replica::RaftGroup* group) {
-      return target.cluster().catalog().placement(group->id()) == nullptr && group->may_count(node);
+      return std::ranges::count(groups, group->id()) > 0 && group->may_count(node);
     });
   };
   ask_every_core(router, counts, [next = std::move(then)](const auto& cores) {

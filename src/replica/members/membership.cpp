@@ -228,6 +228,11 @@ Membership::State Membership::state() const {
   return file_.pledged.voters.empty() ? State::blank : State::pledged;
 }
 
+bool Membership::group_has_started() const {
+  const auto knows = [](const Peer& peer) { return peer.heard && knows_history(peer.status.state); };
+  return knows_history(state()) || std::ranges::any_of(peers_, knows);
+}
+
 // Returns the configured voters with their incarnations, or an empty configuration until all have reported.
 raft::Configuration Membership::view() const {
   const raft::Configuration& configured = group_.context.options.members;

@@ -78,6 +78,8 @@ class Membership {
   [[nodiscard]] raft::Incarnation incarnation() const { return file_.incarnation; }
   // Returns true if the replica has bootstrapped or has any Raft state.
   [[nodiscard]] bool is_member() const { return state() == State::member; }
+  // Returns true if this replica or a connected peer knows that the Raft group was bootstrapped.
+  [[nodiscard]] bool group_has_started() const;
   // Returns true if the configuration lists this replica's incarnation and no rollback was detected. The node
   // id alone is not enough. After a disk replacement, the replica may install a snapshot that still lists its
   // previous incarnation as a voter, and it must not act as that voter.
