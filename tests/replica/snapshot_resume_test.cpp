@@ -62,6 +62,25 @@ class SnapshotResume : public testing::Test {
     }
     world_.run_for(2 * kSecond);
   }
+  // The stopped node has the offsets 0 to 99. The leader removes 0 to 49, but writes no checkpoint.
+  void compact_after_last_checkpoint() {
+    ASSERT_NO_FATAL_FAILURE(append_keyed(0, 100));
+    away_->crash();
+    ASSERT_NO_FATAL_FAILURE(append_keyed(0, 50));
+    ASSERT_NO_FATAL_FAILURE(append_keyed(100, 300));
+    RaftGroup& leader = *world_.leader()->group;
+    leader.keep_whole_log(true);
+    leader.find(kLogged)->set_compaction(CompactionRules{.dirty_permille = 0});
+    world_.run_for(2 * kSecond);
+    ASSERT_GT(leader.find(kLogged)->log().compacted_until(), Offset(250));
+  }
+  void expect_compacted_like_the_leader() {
+    static_cast<void>(catch_up());
+    const store::PartitionLog& copy = away_->group->find(kLogged)->log();
+    const store::PartitionLog& original = world_.leader()->group->find(kLogged)->log();
+    EXPECT_EQ(copy.compacted_until(), original.compacted_until());
+    EXPECT_EQ(copy.bytes(), original.bytes());
+  }
   // Appends 200 batches with 100 event ids each, which fill 480 kB of the event id file.
   void append_ids() {
     std::vector<std::byte> buffer(4 * kKiB);
@@ -202,6 +221,31 @@ TEST_F(SnapshotResume, records_of_another_leader_do_not_count_as_compacted) {
   ASSERT_TRUE(world_.run_until([&] { return away_->group->caught_up(); }, 60 * kSecond));
   EXPECT_EQ(stored(), Offset(300));
   EXPECT_LT(away_->group->find(kLogged)->log().compacted_until(), Offset(100));
+}
+
+// Otherwise, the replica would keep records whose tombstones or abort markers the leader has removed.
+TEST_F(SnapshotResume, a_fetch_waits_for_a_checkpoint_that_includes_the_last_compaction) {
+  ASSERT_NO_FATAL_FAILURE(compact_after_last_checkpoint());
+  world_.boot(away_->number);
+  world_.run_for(3 * kSecond);
+  EXPECT_EQ(stored(), Offset(100));
+  world_.leader()->group->keep_whole_log(false);
+  expect_compacted_like_the_leader();
+}
+
+TEST_F(SnapshotResume, a_leader_with_a_full_disk_does_not_serve_compacted_records_that_no_checkpoint_lists) {
+  ASSERT_NO_FATAL_FAILURE(compact_after_last_checkpoint());
+  ClusterNode& full = *world_.leader();
+  const std::uint64_t checkpoints = full.group->stats().checkpoints;
+  ASSERT_TRUE(full.files->remove("/data/checkpoint.new"));  // the reserved space
+  full.fs.set_capacity(1);
+  full.group->keep_whole_log(false);
+  world_.boot(away_->number);
+  world_.run_for(3 * kSecond);
+  ASSERT_EQ(full.group->stats().checkpoints, checkpoints);
+  EXPECT_EQ(stored(), Offset(100));
+  full.fs.set_capacity(UINT64_MAX);
+  expect_compacted_like_the_leader();
 }
 
 // The survivor may lack records that the new replica has already copied.

@@ -163,6 +163,7 @@ void Checkpointer::list_partitions() {
   phase_ = Phase::syncing;
   cursor_ = 0;
   listed_ = parts_.partitions.list();
+  listed_rewrites_ = rewrites_;
   checkpoint_.partitions.reserve(listed_.size());
 }
 
@@ -317,6 +318,7 @@ void Checkpointer::finish() {
   parts_.partitions.highest_id().checkpointed(target_);
   if (target_ != covered_) covered_before_ = covered_;
   covered_ = target_;
+  saved_rewrites_ = listed_rewrites_;
   for (const ForgottenIds& ids : forgotten_)
     parts_.derived_state.ids().files().remove(ids.partition, ids.generation);
   forgotten_.clear();

@@ -34,8 +34,17 @@ class Checkpointer {
   [[nodiscard]] bool disk_full() const { return disk_full_; }
   // Returns the last index that the newest checkpoint covers.
   [[nodiscard]] Index covered() const { return covered_; }
-  // Requests a checkpoint even without new entries, for example to release files that compaction replaced.
+  // Requests a checkpoint even without new entries, for example to save corrected append times.
   void files_changed() { files_changed_ = true; }
+  // Reports that compaction or a snapshot has replaced the segments of a partition, and requests a
+  // checkpoint.
+  void segments_rewritten() {
+    ++rewrites_;
+    files_changed();
+  }
+  // Returns the number of segments_rewritten() calls, and how many of them the newest checkpoint includes.
+  [[nodiscard]] std::uint64_t rewrites() const { return rewrites_; }
+  [[nodiscard]] std::uint64_t saved_rewrites() const { return saved_rewrites_; }
   // Requests a checkpoint as soon as there is anything to save.
   void hurry() { hurried_ = true; }
   // Reports that the entry at `index` deleted records, whose space only a checkpoint can free.
@@ -108,6 +117,9 @@ class Checkpointer {
   std::uint64_t log_bytes_ = 0;  // WAL bytes written when the newest checkpoint began
   Index target_;                 // the last index that the checkpoint in progress covers
   Term target_term_;
+  std::uint64_t rewrites_ = 0;
+  std::uint64_t listed_rewrites_ = 0;  // rewrites_ when the checkpoint in progress began
+  std::uint64_t saved_rewrites_ = 0;
   bool installing_ = false;
   Nanos last_ = 0;
   Nanos started_ = 0;

@@ -101,7 +101,7 @@ std::uint32_t Compactor::look_around(Nanos now) {
 bool Compactor::due(const Partition& partition, Nanos now, WallMs wall_ms) {
   if (!partition.compaction().has_value()) return false;
   if (const auto wait = waits_.find(partition.id()); wait != waits_.end()) {
-    if (now < wait->second.until || group_.context.stats.checkpoints < wait->second.checkpoints) return false;
+    if (now < wait->second.until || checkpointer_.saved_rewrites() < wait->second.rewrites) return false;
     waits_.erase(wait);
   }
   return partition.log().compaction_due(stable_rules(partition), wall_ms);
@@ -167,9 +167,8 @@ void Compactor::on_done(Errc code) {
   stats.bytes_after += result.bytes_after;
   stats.records_removed += result.records_removed;
   stats.nanos += static_cast<std::uint64_t>(group_.context.now - started_);
-  // A checkpoint in progress may not include this pass.
-  waits_[partition.id()].checkpoints = group_.context.stats.checkpoints + (checkpointer_.idle() ? 1 : 2);
-  checkpointer_.files_changed();
+  checkpointer_.segments_rewritten();
+  waits_[partition.id()].rewrites = checkpointer_.rewrites();
   group_.context.logger.info("compacted", {{"partition", name},
                                            {"segments", result.segments_before},
                                            {"now", result.segments_after},

@@ -53,11 +53,9 @@ class Compactor {
   // The conditions for compacting a partition again.
   struct Wait {
     Nanos until = 0;  // retry time after a failure
-    // The partition is not compacted again until RaftGroupStats::checkpoints reaches this value, so that a
-    // checkpoint lies between any two compactions. A member that fetches a snapshot uses the checkpoint to
-    // decide whether it can keep its local records. A second compaction could remove tombstones for those
-    // records, and an outdated checkpoint would not show this.
-    std::uint64_t checkpoints = 0;
+    // The next pass waits until Checkpointer::saved_rewrites() reaches this value, because only a checkpoint
+    // frees the files that the previous pass replaced.
+    std::uint64_t rewrites = 0;
   };
   std::map<PartitionId, Wait> waits_;
 };

@@ -234,6 +234,7 @@ void SnapshotFetch::start_over(const CheckpointPartition& record) {
   from_its_beginning_.insert(id);
   old_ends_[id] = log_of(record).next_offset();
   log_of(record).start_over(first_offset(record.state));
+  neighbours_.checkpointer.segments_rewritten();
 }
 
 // Starts a checkpoint if one is due. Its files must reach its Raft index, so a partition that has started

@@ -118,17 +118,17 @@ void SnapshotSource::note(NodeId from, bool begins) {
               .index = checkpointer_.covered(),
               .asked_at = group_.context.now,
               .term = group_.log.core().term(),
-              .compactions = group_.context.stats.compaction.passes};
+              .rewrites = checkpointer_.saved_rewrites()};
 }
 
-// The fetcher keeps its own records if the checkpoint shows that no later tombstone was removed. Nodes
-// compact independently, so compacted files may be served only if the checkpoint came from this node and no
-// compaction has run since.
+// The fetcher keeps its own records if the checkpoint shows that no later tombstone or transaction marker was
+// removed. Nodes compact independently, so compacted files may be served only if the checkpoint came from
+// this node and includes its last compaction.
 bool SnapshotSource::fits_checkpoint_of(NodeId fetcher, const store::PartitionLog& log) const {
   if (log.compacted_until() <= request_.offset) return true;
   const auto* const known = std::ranges::find(fetchers_, fetcher, &Fetcher::node);
   return known != fetchers_.end() && known->term == group_.log.core().term() &&
-         known->compactions == group_.context.stats.compaction.passes;
+         known->rewrites == checkpointer_.rewrites();
 }
 
 Index SnapshotSource::holds() const {
@@ -150,7 +150,11 @@ void SnapshotSource::on_state_request(NodeId from, std::uint64_t tag, ByteView p
 void SnapshotSource::load_checkpoint() {
   checkpoint_.clear();
   batch_bytes_ = 0;
-  if (checkpointer_.covered() == Index(0)) return send_state();
+  // On a full disk, the next checkpoint may never come, and a waiting fetcher would keep the copy slots.
+  const bool awaits_next =
+      checkpointer_.saved_rewrites() < checkpointer_.rewrites() && !checkpointer_.disk_full();
+  if (awaits_next) checkpointer_.hurry();
+  if (awaits_next || checkpointer_.covered() == Index(0)) return send_state();  // the fetcher asks again
   state_file_.reset();
   open_file(Checkpointer::path(group_.context.options.data_directory));
 }

@@ -51,8 +51,8 @@ class SnapshotSource {
     NodeId node;
     Index index;  // index of the checkpoint that the member received
     Nanos asked_at = 0;
-    Term term;  // term in which it received the checkpoint
-    std::uint64_t compactions = 0;
+    Term term;                   // term in which it received the checkpoint
+    std::uint64_t rewrites = 0;  // Checkpointer::saved_rewrites() of that checkpoint
   };
 
   void send(NodeId to, peer::Service service, const auto& message);
