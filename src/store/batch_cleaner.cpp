@@ -74,12 +74,12 @@ Errc BatchCleaner::clean(wire::BatchView batch, bool last) {
   committed_ = known == BatchOutcome::committed;
   const Offset anchor = any() ? Offset(load_be<std::int64_t>(pending_.data())) : settings_.from;
   const bool needs_mark = Offset(batch.last_offset()) - anchor > settings_.gap_max || (last && !any());
-  if (known == BatchOutcome::aborted || count == 0) {
-    records_removed_ += count;
-    if (needs_mark) leave_empty(batch);
-  } else if (Offset(batch.base_offset()) >= map_end_ && any()) {
+  if (Offset(batch.base_offset()) >= map_end_ && any()) {
     records_kept_ += count;
     add(batch.bytes());
+  } else if (known == BatchOutcome::aborted || count == 0) {
+    records_removed_ += count;
+    if (needs_mark) leave_empty(batch);
   } else {
     const auto records = records_of(batch);
     if (!records) return records.error();

@@ -53,7 +53,8 @@ class BatchCleaner {
   // Adds the batch's keys to the key map. Returns false if the map is full, which ends the first pass. Fails
   // if the records cannot be decoded, or with busy if the transaction's outcome is unknown.
   [[nodiscard]] std::expected<bool, Errc> note(wire::BatchView batch);
-  // Returns the first offset that the key map does not cover. Records from there on are not compacted by key.
+  // Returns the first offset that the key map does not cover. All batches from there on stay, even aborted
+  // ones, because snapshots treat them as uncompacted.
   [[nodiscard]] Offset map_end() const { return map_end_; }
 
   // Removes obsolete records from a batch. `last` is true for the final batch of the range.

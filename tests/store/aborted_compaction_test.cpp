@@ -1,4 +1,6 @@
 // What compaction makes of the batches of transactions.
+#include <algorithm>
+
 #include "../../src/store/batch_cleaner.h"
 #include "keyed.h"
 
@@ -19,12 +21,15 @@ class TransactionsInCompaction : public ::testing::Test {
     buffer.resize(builder.finish().size());
     batches.push_back(std::move(buffer));
   }
-  Errc compact() {
-    BatchCleaner cleaner({.map_bytes = kMiB, .keys_max = 100, .fate_of = [](wire::BatchView batch) {
+  Errc compact(std::uint64_t map_bytes = kMiB) {
+    BatchCleaner cleaner({.map_bytes = map_bytes, .keys_max = 100, .fate_of = [](wire::BatchView batch) {
                             return static_cast<BatchOutcome>(batch.producer_id());
                           }});
-    for (const auto& batch : batches)
-      if (const auto noted = cleaner.note(*wire::BatchView::parse(batch)); !noted) return noted.error();
+    for (const auto& batch : batches) {
+      const auto noted = cleaner.note(*wire::BatchView::parse(batch));
+      if (!noted) return noted.error();
+      if (!*noted) break;
+    }
     left.clear();
     for (const auto& batch : batches) {
       EXPECT_EQ(cleaner.clean(*wire::BatchView::parse(batch), &batch == &batches.back()), Errc::ok);
@@ -59,6 +64,17 @@ TEST_F(TransactionsInCompaction, where_all_was_aborted_no_key_stays_and_offsets_
               std::tuple(0, 1, 0));
     batches = {left};
   }
+}
+
+// The smallest map holds three keys. A snapshot may continue a replica's log at any batch after them.
+TEST_F(TransactionsInCompaction, aborted_batches_after_the_end_of_the_key_map_stay) {
+  put(BatchOutcome::aborted, "a", "removed");
+  for (const char* key : {"a", "b", "c", "d"}) put(BatchOutcome::plain, key, "kept");
+  put(BatchOutcome::aborted, "a", "left for the next pass");
+  put(BatchOutcome::plain, "e", "kept");
+  ASSERT_EQ(compact(1), Errc::ok);
+  EXPECT_EQ(records_of(left).front().offset, Offset(1));
+  EXPECT_FALSE(std::ranges::search(left, batches[5]).empty());
 }
 
 TEST_F(TransactionsInCompaction, it_does_not_guess) {

@@ -71,6 +71,16 @@ void size_log(const Scenario& s, replica::RaftGroupOptions& group) {
   group.wal.replicated_watermark_after = s.idle_watermark_delay;
 }
 
+void configure_cleanup(const Scenario& s, std::uint32_t number, replica::RaftGroupOptions& group) {
+  group.checkpoint_interval = s.checkpoint_interval;
+  group.checkpoint_bytes = s.checkpoint_bytes;
+  // Small steps let the state change while a checkpoint saves it, and put small states into files.
+  if (number % 3 != 0) group.checkpoint_step_bytes = number % 3 == 1 ? 512 : 4096;
+  if (s.forgets || s.expires_after > 0 || s.output_compacted) group.retention_interval = 100 * kMillisecond;
+  // A small key map ends compaction in the middle of a segment.
+  if (number % 3 == 2) group.compaction_memory_bytes = 256;
+}
+
 // Short windows make connections move often. The seeds of the injected bugs assume that connections stay.
 void configure_moves(const World& world, broker::BrokerOptions& broker) {
   broker.connections_max = world.scenario.loop.connections_max;
@@ -155,11 +165,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   group.rebalance_after = s.rebalance_after;
   group.batch_events_max = s.batch_events_max;
   group.batch_delay = s.batch_delay;
-  group.checkpoint_interval = s.checkpoint_interval;
-  group.checkpoint_bytes = s.checkpoint_bytes;
-  // Small steps let the state change while a checkpoint saves it, and put small states into files.
-  if (number_ % 3 != 0) group.checkpoint_step_bytes = number_ % 3 == 1 ? 512 : 4096;
-  if (s.forgets || s.expires_after > 0 || s.output_compacted) group.retention_interval = 100 * kMillisecond;
+  configure_cleanup(s, number_, group);
   if (s.start_renewal > 0) group.start_renewal = s.start_renewal;
   if (core < ports_.size()) group.datagram_path.port = ports_[core].get();
   size_log(s, group);
