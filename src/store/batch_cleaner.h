@@ -6,9 +6,9 @@
 // The offset ranges of the output stay contiguous, as segment readers require. The first batch starts at the
 // start of the range, and each batch's lastOffsetDelta is extended to reach the next batch.
 //
-// Aborted batches and transaction markers are removed, and their keys are ignored. Committed batches lose
-// their transactional flag. Clients compare a batch's last offset with the start of an aborted range, so they
-// would otherwise skip a batch that was extended into one.
+// Below map_end(), aborted batches and transaction markers are removed, and their keys are ignored. Committed
+// batches lose their transactional flag. Clients compare a batch's last offset with the start of an aborted
+// range, so they would otherwise skip a batch that was extended into one.
 //
 // The cleaner is not thread-safe. It holds the key map and buffers for one decompressed batch.
 #pragma once

@@ -111,6 +111,10 @@ struct ClusterNode final : RaftGroupObserver, RaftGroupOwner, peer::HelloHandler
   void on_failed(RaftGroupId, const std::string& what) override { failure = what; }
   void on_damaged(RaftGroupId, const std::string& what) override { damage = what; }
   void on_clocks(RaftGroupId, std::optional<WallMs> offset) override { reported_clocks.insert(offset); }
+  bool claim_copy(const CopyClaim& claim) override {
+    copy_slot_until = claim.until;
+    return true;
+  }
   void on_hello(const peer::Hello& hello, io::AcceptedSocket socket) override {
     group->accept(hello, socket);
   }
@@ -136,6 +140,7 @@ struct ClusterNode final : RaftGroupObserver, RaftGroupOwner, peer::HelloHandler
   ReplicatedState state;  // for the next boot()
   std::string failure;
   std::string damage;
+  Nanos copy_slot_until = 0;  // the end of the newest claim
   std::set<std::optional<WallMs>> reported_clocks;
 };
 

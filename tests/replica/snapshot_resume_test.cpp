@@ -74,6 +74,13 @@ class SnapshotResume : public testing::Test {
     world_.run_for(2 * kSecond);
     ASSERT_GT(leader.find(kLogged)->log().compacted_until(), Offset(250));
   }
+  // Prevents further checkpoints of the leader.
+  void fill_leaders_disk() {
+    ClusterNode& leader = *world_.leader();
+    ASSERT_TRUE(leader.files->remove("/data/checkpoint.new"));  // the reserved space
+    leader.fs.set_capacity(1);
+    leader.group->keep_whole_log(false);
+  }
   void expect_compacted_like_the_leader() {
     static_cast<void>(catch_up());
     const store::PartitionLog& copy = away_->group->find(kLogged)->log();
@@ -233,19 +240,43 @@ TEST_F(SnapshotResume, a_fetch_waits_for_a_checkpoint_that_includes_the_last_com
   expect_compacted_like_the_leader();
 }
 
+TEST_F(SnapshotResume, a_fetch_after_a_compaction_does_not_wait_for_the_checkpoint_interval) {
+  for (const auto& node : world_.nodes) {
+    node->crash();
+    node->options.checkpoint_interval = 3600 * kSecond;
+    node->options.checkpoint_bytes = 64 * kKiB;
+  }
+  world_.boot_all();
+  ASSERT_TRUE(world_.run_until([&] { return world_.whole(); }));
+  away_ = &world_.node(world_.leader()->number % 3 + 1);
+  ASSERT_NO_FATAL_FAILURE(compact_after_last_checkpoint());
+  world_.leader()->group->keep_whole_log(false);
+  world_.boot(away_->number);
+  expect_compacted_like_the_leader();
+}
+
 TEST_F(SnapshotResume, a_leader_with_a_full_disk_does_not_serve_compacted_records_that_no_checkpoint_lists) {
   ASSERT_NO_FATAL_FAILURE(compact_after_last_checkpoint());
   ClusterNode& full = *world_.leader();
   const std::uint64_t checkpoints = full.group->stats().checkpoints;
-  ASSERT_TRUE(full.files->remove("/data/checkpoint.new"));  // the reserved space
-  full.fs.set_capacity(1);
-  full.group->keep_whole_log(false);
+  ASSERT_NO_FATAL_FAILURE(fill_leaders_disk());
   world_.boot(away_->number);
   world_.run_for(3 * kSecond);
   ASSERT_EQ(full.group->stats().checkpoints, checkpoints);
   EXPECT_EQ(stored(), Offset(100));
   full.fs.set_capacity(UINT64_MAX);
   expect_compacted_like_the_leader();
+}
+
+// Otherwise, no other Raft group could copy a replica from or to these two nodes.
+TEST_F(SnapshotResume, a_fetch_releases_the_copy_slots_if_the_leader_cannot_write_the_checkpoint) {
+  ASSERT_NO_FATAL_FAILURE(compact_after_last_checkpoint());
+  ASSERT_NO_FATAL_FAILURE(fill_leaders_disk());
+  const ClusterNode& full = *world_.leader();
+  const auto holds_slot = [&](const ClusterNode& node) { return node.copy_slot_until > world_.clock.now(); };
+  world_.boot(away_->number);
+  ASSERT_TRUE(world_.run_until([&] { return holds_slot(full); }));
+  EXPECT_TRUE(world_.run_until([&] { return !holds_slot(full) && !holds_slot(*away_); }, 30 * kSecond));
 }
 
 // The survivor may lack records that the new replica has already copied.
