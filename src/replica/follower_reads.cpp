@@ -16,7 +16,7 @@ void FollowerReads::update(Nanos now) {
     caught_up_at_ = now;
   } else if (caught_up_at_ && (snapshots_.fetching() || now - *caught_up_at_ > kBehindMax)) {
     caught_up_at_.reset();
-    group_.partitions.fail_waiters(Errc::not_leader);
+    group_.partitions.notify_waiters(Errc::not_leader);
   }
 }
 

@@ -68,7 +68,7 @@ void Leadership::lose() {
   parts_.waiters.fail(context.is_injected(InjectedBug::waiters_done_at_step_down) ? Errc::ok
                                                                                   : Errc::not_leader);
   parts_.expiry.lose_leadership();
-  parts_.partitions.fail_waiters(Errc::not_leader);
+  parts_.partitions.notify_waiters(Errc::not_leader);
 }
 
 bool Leadership::stays(NodeId node) const {

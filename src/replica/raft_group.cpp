@@ -155,7 +155,7 @@ bool RaftGroup::stopped() const {
 void RaftGroup::begin_close() {
   ESC_ASSERT(!core().is_leader() && parts_->peers != nullptr);
   begin_shutdown();
-  parts_->partitions.fail_waiters(Errc::not_leader);
+  parts_->partitions.notify_waiters(Errc::not_leader);
 }
 
 // Unlike the end of the process, this must also wait for reads and release what the replica holds in the

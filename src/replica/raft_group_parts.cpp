@@ -61,7 +61,7 @@ void RaftGroupParts::fail(const std::string& what) {
   set_leading(false);
   context.owner.on_failed(context.options.id, what);
   waiters.fail(Errc::io_error);
-  partitions.fail_waiters(Errc::io_error);
+  partitions.notify_waiters(Errc::io_error);
 }
 
 void RaftGroupParts::report_damage(std::string_view what) {
@@ -78,7 +78,7 @@ void RaftGroupParts::leave_damaged(const std::string& what) {
   set_leading(false);
   context.owner.on_damaged(context.options.id, what);
   waiters.fail(Errc::io_error);
-  partitions.fail_waiters(Errc::io_error);
+  partitions.notify_waiters(Errc::io_error);
 }
 
 void RaftGroupParts::send(const raft::Message& message) {

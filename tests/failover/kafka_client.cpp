@@ -112,6 +112,20 @@ Request KafkaClient::fetch(const Host& node, TopicPartition partition, std::int6
   });
 }
 
+Request KafkaClient::fetch_in_session(const Host& node, TopicPartition partition, std::int32_t id,
+                                      std::int32_t epoch) {
+  const wire::FetchRequest::Partition partitions[] = {{.partition = partition.index}};
+  const wire::FetchRequest::Topic topics[] = {{.topic = partition.topic, .partitions = partitions}};
+  wire::FetchRequest message;
+  message.session_id = id;
+  message.session_epoch = epoch;
+  if (id == 0) message.topics = topics;
+  return send<wire::FetchResponse>(node, message, 11, [](const auto& reply, Response& response) {
+    response.session = reply.session_id;
+    return reply.responses.empty() ? reply.error_code : reply.responses[0].partitions[0].error_code;
+  });
+}
+
 Request KafkaClient::metadata(const Host& node, TopicPartition partition) {
   const wire::MetadataRequest::Topic topics[] = {{.topic_id = {}, .name = partition.topic}};
   wire::MetadataRequest message;

@@ -35,6 +35,7 @@ struct Response {
   std::int64_t offset = -1;           // Produce: of the record. Fetch: behind the last record that came
   std::int64_t high_watermark = -1;   // Fetch
   std::int32_t read_replica = -1;     // Fetch
+  std::int32_t session = 0;           // Fetch
   std::int32_t leader = -1;           // Metadata
   std::vector<std::int32_t> brokers;  // Metadata
   std::function<void(const Response&)> on_done;
@@ -70,6 +71,9 @@ class KafkaClient {
                   std::optional<WallMs> timestamp = {});
   Request fetch(const Host& node, TopicPartition partition, std::int64_t offset, std::string_view rack = {},
                 std::int32_t wait_ms = 0);
+  // Opens a fetch session for one partition, or sends an incremental request of the session `id`.
+  Request fetch_in_session(const Host& node, TopicPartition partition, std::int32_t id = 0,
+                           std::int32_t epoch = 0);
   Request metadata(const Host& node, TopicPartition partition);
   Request create_topic(const Host& node, std::string_view topic, std::int32_t partitions,
                        std::span<const wire::CreateTopicsRequest::Config> configs = {});

@@ -156,6 +156,36 @@ TEST_F(RaftGroupSplit, a_split_pauses_a_producer_for_less_than_600_ms) {
   }
 }
 
+// The followers apply later entries meanwhile, so the leader's high watermarks are out of date.
+TEST_F(RaftGroupSplit, consumers_learn_of_a_split_while_the_leaders_disk_stalls) {
+  start_three();
+  producer().stop();
+  ASSERT_EQ(client().await(client().create_topic(node(1), escsim::kDiary, 2)).outcome, kSuccess);
+  cluster().run_for(100 * kMillisecond);
+  Host& host = leader();
+  const replica::RaftGroup& parent = *host.group(group());
+  const TopicPartition staying{escsim::kDiary,
+                               static_cast<std::int32_t>(parent.partitions().back()->identity().index)};
+  KafkaClient idle(cluster());
+  KafkaClient waits_in_parent(cluster());
+  KafkaClient waits_in_child(cluster());
+  const std::int32_t session = idle.await(idle.fetch_in_session(host, staying)).session;
+  const Request stays = waits_in_parent.fetch(host, staying, 0, {}, 3000);
+  const Request leaves = waits_in_child.fetch(host, partition(), fetch(host).high_watermark, {}, 3000);
+
+  begin_split();
+  cluster().run_for(2 * kMillisecond);  // a new catalog makes the session inspect all partitions once
+  // From now on, the session inspects the partition only after a notification.
+  ASSERT_EQ(idle.await(idle.fetch_in_session(host, staying, session, 1)).outcome, kSuccess);
+  cluster().run_until("the leader applies the split", [&] { return !parent.knows_log_ends(); });
+  host.stall_disk(cluster().now() + 300 * kMillisecond);
+  cluster().run_for(100 * kMillisecond);
+  EXPECT_EQ(leaves->outcome, "NOT_LEADER_OR_FOLLOWER");
+  EXPECT_EQ(idle.await(idle.fetch_in_session(host, staying, session, 2)).outcome, "NOT_LEADER_OR_FOLLOWER");
+  await_split();
+  EXPECT_EQ(waits_in_parent.await(stays).outcome, kSuccess) << "an error would make the consumer back off";
+}
+
 TEST_F(RaftGroupSplit, the_child_serves_while_raft_group_0_has_no_majority) {
   start();
   begin_move(RaftGroupId(0), {1, 4, 5});

@@ -81,10 +81,10 @@ enum class Readers : std::uint8_t { of_uncommitted = 1, of_committed = 2, all = 
 // A delayed fetch or a fetch session that waits for changes in a partition. The caller of
 // Partition::add_waiter() owns the waiter and must remove it from the partition's list.
 struct FetchWaiter : ListNode<FetchWaiter> {
-  // Called with ok when the high watermark, the last stable offset or the log start offset changes. `bytes`
-  // is the size of the batches that became readable for `kind`, and may be 0. When the partition becomes
-  // unavailable, it unlinks the waiter and passes an error. The callback may unlink this waiter, but no other
-  // waiter of the partition.
+  // Called with ok when the high watermark, the last stable offset or the log start offset changes, and when
+  // a split begins. `bytes` is the size of the batches that became readable for `kind`, and may be 0. When
+  // the partition becomes unavailable, it unlinks the waiter and passes an error. The callback may unlink
+  // this waiter, but no other waiter of the partition.
   void (*notify)(FetchWaiter&, std::uint64_t bytes, Errc code) = nullptr;
   void* context = nullptr;
   Readers kind = Readers::of_uncommitted;

@@ -62,7 +62,7 @@ bool PartitionSet::uses_files_of_child() const {
       graves_, [](const auto& grave) { return grave->keeps_files && !grave->partition->log().idle(); });
 }
 
-void PartitionSet::fail_waiters(Errc code) {
+void PartitionSet::notify_waiters(Errc code) {
   for (Partition* partition : list_) partition->notify(0, code);
 }
 

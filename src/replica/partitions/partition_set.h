@@ -54,8 +54,8 @@ class PartitionSet {
   [[nodiscard]] bool is_being_deleted(PartitionId id) const;
   // Returns true if the files that stay for a child have I/O in flight.
   [[nodiscard]] bool uses_files_of_child() const;
-  // Reports the error to the fetch waiters of all partitions, and unregisters them.
-  void fail_waiters(Errc code);
+  // Notifies the fetch waiters of all partitions. An error also unregisters them.
+  void notify_waiters(Errc code);
 
   // Call pin() before a file read and unpin() after it. No partition is destroyed while any read is in
   // flight.

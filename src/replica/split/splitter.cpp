@@ -46,7 +46,11 @@ bool Splitter::propose(RaftGroupId child, std::span<const PartitionId> partition
   if (!parts_.proposals.append_command(logfmt::EntryKind::split, PartitionId(0), body)) return false;
   proposed_ = child;
   if (parts_.context.is_injected(InjectedBug::appends_after_split)) return true;
-  for (const PartitionId id : entry.partitions) parts_.partitions.find(id)->set_leaving(true);
+  for (const PartitionId id : entry.partitions) {
+    Partition& partition = *parts_.partitions.find(id);
+    partition.set_leaving(true);
+    partition.notify(0, Errc::not_leader);
+  }
   return true;
 }
 
@@ -61,6 +65,8 @@ void Splitter::lose_leadership() {
 void Splitter::begin() {
   parts_.context.splitting = draining_ = true;
   began_at_ = parts_.context.now;
+  // Fetch sessions inspect the partitions again. Waiting fetches get no error, because the pause is short.
+  parts_.partitions.notify_waiters(Errc::ok);
 }
 
 bool Splitter::is_drained() const {
