@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "esc/wire/api/node_status.h"
+
 namespace esc::catalog {
 
 const std::vector<NodeRecord>& listed_nodes(const Catalog& catalog, const NodeOptions& options) {
@@ -20,11 +22,17 @@ RaftGroupCount group_count(const Catalog& catalog, const NodeOptions& options) {
   return {.groups = options.groups, .later = options.later_groups};
 }
 
-std::vector<RaftGroupId> groups_in_use(const NodeOptions& options,
+std::vector<RaftGroupId> groups_in_use(const Catalog& catalog, const NodeOptions& options,
                                        const std::function<bool(RaftGroupId)>& had_leader) {
+  const Topic* const canary = catalog.find(wire::kCanaryTopic);
+  const auto catalog_uses = [&](RaftGroupId id) {
+    return !catalog.contents(id).by_factor.empty() ||
+           (catalog.placement(id) != nullptr && !catalog.is_new_child(id)) ||
+           (canary != nullptr && std::ranges::count(canary->partitions, id, &PartitionAssignment::group) > 0);
+  };
   std::vector<RaftGroupId> groups;
   for (RaftGroupId id(0); id.value() < options.groups; ++id) {
-    if (id.value() < options.first_groups() || had_leader(id)) groups.push_back(id);
+    if (id.value() < options.first_groups() || had_leader(id) || catalog_uses(id)) groups.push_back(id);
   }
   return groups;
 }

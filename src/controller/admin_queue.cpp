@@ -180,7 +180,7 @@ catalog::ValidationContext AdminQueue::validation_context(const AdminBatch& batc
           .token_may_administer = host_.token_may_administer,
           .level = group_.level(),
           .now = host_.time(),
-          .groups_in_use = catalog::groups_in_use(host_.options, host_.had_leader),
+          .groups_in_use = catalog::groups_in_use(master_, host_.options, host_.had_leader),
           .partition_max = reported_partition_max(host_, group_.term()),
           .reports = host_.reports,
           .prng = host_.env.prng,

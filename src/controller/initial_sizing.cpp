@@ -39,7 +39,7 @@ bool InitialSizing::advance(Nanos now) {
 
 bool InitialSizing::grow(Nanos now) {
   if (master_.groups().groups != 0)
-    return catalog::groups_in_use(host_.options, host_.had_leader).size() >= master_.groups().groups;
+    return catalog::groups_in_use(master_, host_.options, host_.had_leader).size() >= master_.groups().groups;
   const std::uint32_t first = host_.options.first_groups();
   const std::optional<std::uint32_t> wanted = wanted_groups();
   if (wanted == first) return true;

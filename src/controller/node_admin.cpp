@@ -90,7 +90,7 @@ bool NodeAdmin::apply_change(NodeChangeRequest& admin_request, const catalog::Ca
 bool NodeAdmin::pins_first(const NodeRecord& added, const catalog::Catalog& master, const NodeList& nodes) {
   if (!reject_add(nodes, added).empty()) return false;
   const auto pin = catalog::pin_before_addition(
-      master, host_.options, catalog::groups_in_use(host_.options, host_.had_leader), host_.time());
+      master, host_.options, catalog::groups_in_use(master, host_.options, host_.had_leader), host_.time());
   Index index;
   if (pin) (void)propose(*pin, index);
   return pin.has_value();
@@ -276,7 +276,7 @@ void NodeAdmin::finish_drain(const catalog::Catalog& master) {
   if (master.draining().empty() || std::exchange(drain_checked_at_, master.applied()) == master.applied())
     return;
   NodeList nodes = catalog::nodes_of(master, host_.options);
-  for (const RaftGroupId id : catalog::groups_in_use(host_.options, host_.had_leader)) {
+  for (const RaftGroupId id : catalog::groups_in_use(master, host_.options, host_.had_leader)) {
     if (catalog::is_on_all_nodes(master, id)) return;
   }
   const auto drained = std::ranges::find_if(nodes.nodes, [&](const NodeRecord& node) {

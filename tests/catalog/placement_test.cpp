@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "esc/wire/api/node_status.h"
+
 namespace esc::catalog {
 namespace {
 
@@ -41,8 +43,30 @@ TEST(Placement, uses_an_added_raft_group_only_after_its_first_election) {
   NodeOptions options;
   options.groups = 3;
   options.later_groups = 2;
-  EXPECT_EQ(groups_in_use(options, [](RaftGroupId id) { return id == RaftGroupId(2); }),
+  EXPECT_EQ(groups_in_use(Catalog(), options, [](RaftGroupId id) { return id == RaftGroupId(2); }),
             (std::vector{RaftGroupId(0), RaftGroupId(2)}));
+}
+
+// Otherwise, a controller that has just restarted would create all partitions in the initial Raft groups.
+TEST(Placement, uses_the_raft_groups_of_the_catalog_before_their_leaders_are_known) {
+  NodeOptions options;
+  options.groups = 6;
+  options.later_groups = 5;
+  Catalog catalog;
+  const auto apply = [&](const auto& command) { catalog.apply(catalog.applied().next(), encode(command)); };
+  const auto create = [&](std::string_view name, std::uint8_t group) {
+    Topic topic{.name = std::string(name), .partitions = {{PartitionId(group), RaftGroupId(group)}}};
+    topic.id[0] = std::byte{group};
+    apply(command::CreateTopic{topic});
+  };
+  const auto in_use = [&] { return groups_in_use(catalog, options, [](RaftGroupId) { return false; }); };
+  create("orders", 1);
+  create(wire::kCanaryTopic, 2);
+  apply(command::BeginMove{.group = RaftGroupId(3), .nodes = {NodeId(1)}, .former = {}, .holders = {}});
+  apply(command::BeginSplit{{RaftGroupId(1), RaftGroupId(5), {}}, {.groups = 6, .later = 5}});
+  EXPECT_EQ(in_use(), (std::vector{RaftGroupId(0), RaftGroupId(1), RaftGroupId(2), RaftGroupId(3)}));
+  apply(command::FinishSplit{RaftGroupId(5)});
+  EXPECT_EQ(in_use().back(), RaftGroupId(5));
 }
 
 }  // namespace

@@ -21,8 +21,9 @@ namespace esc::catalog {
 
 // Returns the Raft groups that can receive new partitions. A Raft group that was added to a running cluster
 // starts only after all nodes have opened their replicas of it. Such a Raft group is excluded until it has
-// elected its first leader.
-[[nodiscard]] std::vector<RaftGroupId> groups_in_use(const NodeOptions& options,
+// elected its first leader. A node forgets the leaders when it restarts, so a partition or a placement in the
+// catalog also counts.
+[[nodiscard]] std::vector<RaftGroupId> groups_in_use(const Catalog& catalog, const NodeOptions& options,
                                                      const std::function<bool(RaftGroupId)>& had_leader);
 
 // Returns the nodes that have a replica of the Raft group, with the most preferred leader first. By default,

@@ -168,7 +168,8 @@ void Canaries::make_partitions(Nanos now) {
   if (making_ || now < make_again_at_ || !context_.cluster().current()) return;
   const TopicView* const topic = context_.cluster().find(wire::kCanaryTopic);
   const auto in_use = catalog::groups_in_use(
-      context_.options(), [this](RaftGroupId id) { return context_.router().group_table().had_leader(id); });
+      context_.cluster().catalog(), context_.options(),
+      [this](RaftGroupId id) { return context_.router().group_table().had_leader(id); });
   const auto missing = static_cast<std::int32_t>(std::ranges::count_if(in_use, [&](RaftGroupId group) {
     return canary_partition(topic, group) == nullptr && !context_.cluster().catalog().is_new_child(group);
   }));
