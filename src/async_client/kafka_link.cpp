@@ -5,6 +5,7 @@
 #include "esc/auth/node_access.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
+#include "esc/client/sasl_client.h"
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
 
@@ -12,6 +13,58 @@ namespace esc::async_client {
 namespace {
 
 using Transferred = Result<std::size_t>;
+
+constexpr std::size_t kRetainedResponseBytesMax = 8 * kMiB;
+constexpr std::size_t kEncryptedAtOnceBytes = 64 * kKiB;
+constexpr std::size_t kSaslReasonBytesShown = 1000;
+
+Error explain_tls_failure(const std::string& address, const client::ClientError& failure) {
+  using Kind = client::ClientError::Kind;
+  const std::string cause = failure.cause.empty() ? "the server closed the connection" : shown(failure.cause);
+  switch (failure.kind) {
+    case Kind::no_tls:
+      return {
+          KafkaLink::kOtherProtocol,
+          address +
+              " does not use TLS. Check the port, or set security.protocol to PLAINTEXT or SASL_PLAINTEXT"};
+    case Kind::not_trusted:
+      return {Errc::invalid_argument,
+              address + " has a certificate that is not trusted: " + cause +
+                  ". Set ssl.truststore.location or ssl.ca.location to the certificate of its CA"};
+    case Kind::other_host:
+      return {Errc::invalid_argument,
+              address +
+                  " has a certificate that does not match the host name. Use a name from the certificate in "
+                  "bootstrap.servers and in the broker's advertised.listeners"};
+    case Kind::bad_key_store:
+      return {Errc::invalid_argument,
+              address + " requested the client certificate, which cannot be loaded: " + cause +
+                  ". Check the ssl.keystore and ssl.key settings"};
+    case Kind::wants_certificate:
+      return {KafkaLink::kLoginRejected, address +
+                                             " requires a client certificate. Set ssl.keystore.location, or "
+                                             "ssl.certificate.location and ssl.key.location"};
+    case Kind::certificate_rejected:
+      return {KafkaLink::kLoginRejected, address + " rejected the client certificate: " + cause +
+                                             ". Use a valid certificate from a CA that the server trusts"};
+    default:
+      return {Errc::closed,
+              address + ": the TLS handshake failed: " + cause +
+                  ". Check that the listener supports TLS 1.2 or later, and see the broker's log"};
+  }
+}
+
+Error explain_sasl_rejection(const std::string& address, std::string_view reason, std::string_view settings) {
+  return {KafkaLink::kLoginRejected,
+          address + ": SASL authentication failed: " + shown(cut(reason, kSaslReasonBytesShown)) +
+              ". Check " + std::string(settings)};
+}
+
+Error explain_sasl_interruption(Error error) {
+  if (error.code == Errc::closed || error.code == Errc::unsupported)
+    error.message += " during SASL authentication. Check security.protocol, and see the broker's log";
+  return error;
+}
 
 }  // namespace
 
@@ -21,8 +74,6 @@ KafkaLink::KafkaLink(boost::asio::io_context& context, std::string address, cons
       request_tracker_(auth::kNodeClientId) {}
 
 Task<Status> KafkaLink::connect(Nanos time_limit) {
-  if (!address_.contains(':'))
-    co_return fail(Errc::invalid_argument, address_ + " is not a valid address (HOST:PORT)");
   const auto connected =
       co_await async::ended<Transferred>([&](auto done) { socket_.connect(time_limit, done); });
   if (!connected) co_return std::unexpected(connected.error());
@@ -48,10 +99,98 @@ Task<Status> KafkaLink::open(Nanos time_limit, std::optional<ops::NodeKey> key) 
   co_return status;
 }
 
+Task<Status> KafkaLink::open_with(const client::Access& access, std::string_view client_id,
+                                  Nanos time_limit) {
+  request_tracker_ = client::RequestTracker(client_id);
+  Status status = co_await connect(time_limit);
+  if (!status) {
+    status.error().message += ". Check bootstrap.servers and the broker's advertised.listeners";
+    co_return status;
+  }
+  if (access.tls) status = co_await start_tls_with(access, time_limit);
+  if (status) status = co_await fetch_api_versions(time_limit);
+  if (!status) status.error() = explain_open_failure(status.error());
+  if (status && access.login) status = co_await authenticate_with(*access.login, time_limit);
+  may_need_authentication_ = !access.login;
+  usable_ = usable_ && status.has_value();
+  co_return status;
+}
+
+Task<Status> KafkaLink::start_tls_with(const client::Access& access, Nanos time_limit) {
+  const Result<ops::TcpAddress> target = ops::parse_tcp_address(address_);
+  if (!target) co_return std::unexpected(target.error());
+  auto session = client::TlsClientSession::open(access, target->host);
+  if (!session) {
+    co_return fail(Errc::invalid_argument, address_ + ": cannot start TLS: " + session.error() +
+                                               ". Check ssl.truststore.location or ssl.ca.location");
+  }
+  tls_ = std::move(*session);
+  socket_.expire_after(time_limit);
+  const ByteView nothing;
+  Status status = co_await send(nothing);
+  while (status && !tls_->is_open()) {
+    status = co_await receive();
+    const Status sent = co_await send(nothing);  // after a failure, this sends the TLS alert
+    if (status) status = sent;
+  }
+  co_return status;
+}
+
+// With TLS 1.3, the server rejects a client certificate only after the client has finished its handshake.
+Error KafkaLink::explain_open_failure(Error error) const {
+  const bool closed = error.code == Errc::closed;
+  if (tls_ == nullptr && (closed || inbox_.has_tls_alert())) {
+    return {kOtherProtocol, address_ +
+                                " rejected the first request, so it probably requires TLS. Set "
+                                "security.protocol to SSL or SASL_SSL"};
+  }
+  if (closed && (tls_->has_failed() || !tls_->is_open()))
+    return explain_tls_failure(address_, tls_->failure());
+  if (closed) {
+    error.message = address_ +
+                    " closed the connection after the TLS handshake. Check whether the listener requires a "
+                    "client certificate or rejects it, and see the broker's log";
+  } else if (error.code != Errc::invalid_argument) {
+    error.message += ". Check the port and security.protocol";
+  }
+  return error;
+}
+
+Task<Status> KafkaLink::authenticate_with(const client::SaslCredentials& login, Nanos time_limit) {
+  auto sasl =
+      client::start_sasl(login, client::Deadline::clock::now() + std::chrono::nanoseconds(time_limit));
+  if (!sasl) {
+    co_return fail(sasl.error().code, address_ + ": cannot get an OAuth token from " + sasl.error().message +
+                                          ". Check the sasl.oauthbearer settings");
+  }
+  const wire::SaslHandshakeRequest handshake{.mechanism = sasl->mechanism()};
+  const auto offer = co_await call<wire::SaslHandshakeResponse>(handshake, time_limit, /*newest=*/1);
+  if (!offer) co_return std::unexpected(explain_sasl_interruption(offer.error()));
+  const Status offered = sasl->check_offer(offer->message);
+  if (!offered)
+    co_return std::unexpected(
+        explain_sasl_rejection(address_, offered.error().message, "sasl.mechanism and security.protocol"));
+  const std::string_view settings =
+      login.tokens != nullptr ? "the sasl.oauthbearer settings" : "the user name and the password";
+  while (!sasl->is_complete()) {
+    const wire::SaslAuthenticateRequest request{.auth_bytes = sasl->message()};
+    const auto reply = co_await call<wire::SaslAuthenticateResponse>(request, time_limit);
+    if (!reply && sasl->token_rejection().empty())
+      co_return std::unexpected(explain_sasl_interruption(reply.error()));
+    if (!reply)
+      co_return std::unexpected(explain_sasl_rejection(address_, sasl->token_rejection(), settings));
+    const Status taken = sasl->take(reply->message);
+    if (!taken) co_return std::unexpected(explain_sasl_rejection(address_, taken.error().message, settings));
+  }
+  is_authenticated_ = true;
+  renew_at_ = sasl->renew_at();
+  co_return Status{};
+}
+
 Task<Status> KafkaLink::fetch_api_versions(Nanos time_limit) {
   // Every broker supports version 0, and its response has all the fields that are needed.
   const wire::ApiVersionsRequest request;
-  const ByteView message = request_tracker_.ask(ByteSpan(request_.get(), kRequestBytesMax), request, 0);
+  const ByteView message = request_tracker_.ask(ByteSpan(request_.get(), kRequestBufferBytes), request, 0);
   const Result<ByteView> body = co_await exchange(message, time_limit);
   if (!body) co_return std::unexpected(body.error());
   versions_ = client::Reply<wire::ApiVersionsResponse>(*body, 0);
@@ -95,9 +234,14 @@ Task<Result<std::string>> KafkaLink::say(std::string word, Nanos time_limit) {
 Task<Status> KafkaLink::perform(KafkaCall& call, Nanos time_limit, std::int16_t newest) {
   const auto version = client::pick_version(versions_.message, call.api(), newest);
   if (!version) co_return fail(Errc::unsupported, address_ + " does not support the required API version");
-  const ByteView request =
-      call.encode(request_tracker_, ByteSpan(request_.get(), kRequestBytesMax), *version);
+  if (!usable_) co_return fail(Errc::closed, address_ + ": an earlier request failed");
+  ByteView request = call.encode(request_tracker_, ByteSpan(request_.get(), kRequestBufferBytes), *version);
+  if (request.empty() && request_bytes_max_ > kRequestBufferBytes) {
+    large_request_ = std::make_unique_for_overwrite<std::byte[]>(request_bytes_max_);
+    request = call.encode(request_tracker_, ByteSpan(large_request_.get(), request_bytes_max_), *version);
+  }
   const Result<ByteView> body = co_await exchange(request, time_limit);
+  large_request_.reset();
   if (!body) co_return std::unexpected(body.error());
   if (!call.decode(*body, *version))
     co_return fail(Errc::corruption, address_ + " sent a malformed response");
@@ -106,33 +250,90 @@ Task<Status> KafkaLink::perform(KafkaCall& call, Nanos time_limit, std::int16_t 
 
 Task<Result<ByteView>> KafkaLink::exchange(ByteView request, Nanos time_limit) {
   if (request.empty()) co_return fail(Errc::too_large, "the request is too large");
-  if (!std::exchange(usable_, false)) co_return fail(Errc::closed, address_ + ": an earlier request failed");
+  usable_ = false;
+  if (std::exchange(last_response_bytes_, 0) > kRetainedResponseBytesMax) inbox_ = client::Inbox();
   socket_.expire_after(time_limit);
-  while (!request.empty()) {
-    const auto sent =
-        co_await async::ended<Transferred>([&](auto done) { socket_.write_some(request, done); });
-    if (!sent) co_return std::unexpected(sent.error());
-    request = request.subspan(*sent);
-  }
+  Status status = co_await send(request);
   while (true) {
     if (const auto message = inbox_.next()) {
       const auto body = request_tracker_.take(*message);
       if (!body)
         co_return fail(Errc::corruption, address_ + " sent a response that does not match the request");
-      usable_ = true;
+      // With TLS, one read can deliver both the response and the end of the session.
+      usable_ = status.has_value() && inbox_.empty();
+      may_need_authentication_ = false;
+      last_response_bytes_ = message->size();
       co_return *body;
     }
     if (inbox_.broken() != nullptr)
       co_return fail(Errc::corruption, address_ + " does not use the Kafka protocol");
-    const auto read =
-        co_await async::ended<Transferred>([&](auto done) { socket_.read_some(inbox_.room(), done); });
-    if (!read) co_return std::unexpected(read.error());
-    inbox_.filled(*read);
+    if (!status) co_return std::unexpected(explain_disconnect(status.error()));
+    status = co_await receive();
   }
 }
 
+// The protocol has no error for a missing authentication, so the server closes the connection.
+Error KafkaLink::explain_disconnect(Error error) const {
+  if (error.code != Errc::closed || !may_need_authentication_) return error;
+  error.message = address_ +
+                  " closed the connection at the first request after ApiVersions, so it probably requires "
+                  "SASL. Set security.protocol to " +
+                  (tls_ != nullptr ? "SASL_SSL" : "SASL_PLAINTEXT") +
+                  ", and set sasl.mechanism and the credentials";
+  if (tls_ != nullptr && tls_->sent_certificate())
+    error.message += ". The server may also have rejected the user of the client certificate";
+  return error;
+}
+
+Task<Status> KafkaLink::send(ByteView bytes) {
+  Status status;
+  if (tls_ == nullptr) {
+    status = co_await write_all(bytes);
+    co_return status;
+  }
+  do {
+    const ByteView piece = bytes.first(std::min(bytes.size(), kEncryptedAtOnceBytes));
+    bytes = bytes.subspan(piece.size());
+    if (!tls_->say(piece)) co_return fail(Errc::closed, address_ + ": the TLS session has ended");
+    const ByteView output = tls_->output();
+    status = co_await write_all(output);
+    tls_->sent(output.size());
+  } while (status && !bytes.empty());
+  if (!status) (void)take_tls_messages();  // a TLS alert may have arrived
+  co_return status;
+}
+
+Task<Status> KafkaLink::write_all(ByteView bytes) {
+  while (!bytes.empty()) {
+    const auto sent = co_await async::ended<Transferred>([&](auto done) { socket_.write_some(bytes, done); });
+    if (!sent) co_return std::unexpected(sent.error());
+    bytes = bytes.subspan(*sent);
+  }
+  co_return Status{};
+}
+
+Task<Status> KafkaLink::receive() {
+  const ByteSpan room = tls_ != nullptr ? tls_->room() : inbox_.room();
+  const auto read = co_await async::ended<Transferred>([&](auto done) { socket_.read_some(room, done); });
+  if (!read) co_return std::unexpected(read.error());
+  if (tls_ == nullptr) {
+    inbox_.filled(*read);
+  } else if (!tls_->take(*read, inbox_)) {
+    const std::string cause = tls_->has_failed() ? " (" + shown(tls_->failure().cause) + ")" : "";
+    co_return fail(Errc::closed, address_ + ": the TLS session has ended" + cause);
+  }
+  co_return Status{};
+}
+
+bool KafkaLink::take_tls_messages() const {
+  const std::size_t bytes = socket_.read_available(tls_->room());
+  client::Inbox unrequested;  // writing to inbox_ would invalidate the last response
+  return bytes == 0 || (tls_->take(bytes, unrequested) && unrequested.empty());
+}
+
 bool KafkaLink::usable() const {
-  return usable_ && socket_.idle();
+  if (usable_ && tls_ != nullptr) usable_ = take_tls_messages();
+  return usable_ && client::Deadline::clock::now() < renew_at_ && socket_.idle();
 }
 
 }  // namespace esc::async_client

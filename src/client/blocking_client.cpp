@@ -6,12 +6,9 @@
 #include <utility>
 
 #include "esc/auth/node_access.h"
-#include "esc/auth/scram.h"
-#include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
+#include "esc/client/sasl_client.h"
 #include "esc/wire/api/metadata.h"
-#include "esc/wire/api/sasl_authenticate.h"
-#include "esc/wire/api/sasl_handshake.h"
 #include "token_source.h"
 
 namespace esc::client {
@@ -20,7 +17,6 @@ using Kind = ClientError::Kind;
 
 namespace {
 
-constexpr std::int64_t kSessionLifetimeMsMax = 365LL * 24 * 3600 * 1000;  // fits into a Deadline
 constexpr auto kRenewedSessionMin = std::chrono::milliseconds(500);
 // An isolated node holds a request for two seconds before it closes the connection, so the probe is shorter.
 constexpr auto kAuthenticationProbeTimeout = std::chrono::milliseconds(1800);
@@ -64,77 +60,27 @@ Status BlockingClient::authenticate_sasl(const SaslCredentials& login) {
   const auto rejected = [&](wire::ApiKey api, std::string why) {
     return failure(api, Kind::authentication_failed, Errc::invalid_argument, std::move(why));
   };
-  const auto bearer =
-      login.tokens != nullptr ? login.tokens->initial_response(deadline_) : Result<std::string>();
-  if (!bearer)
-    return failure(wire::ApiKey::sasl_authenticate, Kind::no_token, bearer.error().code,
-                   bearer.error().message);
-  const std::string mechanism(login.tokens != nullptr ? "OAUTHBEARER"
-                              : login.hash            ? auth::mechanism_name(*login.hash)
-                                                      : "PLAIN");
+  auto sasl = start_sasl(login, deadline_);
+  if (!sasl)
+    return failure(wire::ApiKey::sasl_authenticate, Kind::no_token, sasl.error().code, sasl.error().message);
   // This client id lets a node authenticate regardless of the listener's enabled mechanisms.
   if (login.user.starts_with(auth::kNodeUserPrefix)) request_tracker_ = RequestTracker(auth::kNodeClientId);
-  const auto begun =
-      call<wire::SaslHandshakeResponse>(wire::SaslHandshakeRequest{.mechanism = mechanism}, /*newest=*/1);
+  const auto begun = call<wire::SaslHandshakeResponse>(
+      wire::SaslHandshakeRequest{.mechanism = sasl->mechanism()}, /*newest=*/1);
   if (!begun) return std::unexpected(begun.error());
-  if (begun->message.error_code != wire::ErrorCode::none) {
-    std::string offered;
-    for (const std::string_view each : begun->message.mechanisms)
-      offered.append(offered.empty() ? "" : ", ").append(each);
-    return rejected(wire::ApiKey::sasl_handshake,
-                    "the SASL mechanism " + mechanism +
-                        " is not enabled; enabled mechanisms: " + (offered.empty() ? "none" : offered));
+  if (const Status offered = sasl->check_offer(begun->message); !offered)
+    return rejected(wire::ApiKey::sasl_handshake, offered.error().message);
+  while (!sasl->is_complete()) {
+    const auto reply =
+        call<wire::SaslAuthenticateResponse>(wire::SaslAuthenticateRequest{.auth_bytes = sasl->message()});
+    if (!reply && sasl->token_rejection().empty()) return std::unexpected(reply.error());
+    if (!reply) return rejected(wire::ApiKey::sasl_authenticate, sasl->token_rejection());
+    if (const Status taken = sasl->take(reply->message); !taken)
+      return rejected(wire::ApiKey::sasl_authenticate, taken.error().message);
   }
-  if (login.tokens != nullptr) return present_token(*login.tokens, *bearer);
-  if (!login.hash) {
-    const auto let_in = present(std::string(1, '\0') + login.user + '\0' + login.password);
-    if (!let_in) return std::unexpected(let_in.error());
-    return {};
-  }
-  auth::ScramClient scram(*login.hash, login.user, login.password, in_hex(random_bytes(auth::kNonceBytes)));
-  const auto challenge = present(scram.first());
-  if (!challenge) return std::unexpected(challenge.error());
-  const auto answer = scram.respond(*challenge);
-  if (!answer) return rejected(wire::ApiKey::sasl_authenticate, answer.error().message);
-  const auto last = present(*answer);
-  if (!last) return std::unexpected(last.error());
-  const Status verified = scram.verify(*last);
-  if (!verified) return rejected(wire::ApiKey::sasl_authenticate, verified.error().message);
+  session_lifetime_ = sasl->session_lifetime();
+  reauthenticate_at_ = sasl->renew_at();
   return {};
-}
-
-Status BlockingClient::present_token(TokenSource& tokens, std::string_view message) {
-  const auto challenge = present(message);
-  if (!challenge) return std::unexpected(challenge.error());
-  if (challenge->empty()) {
-    if (session_lifetime_.count() > 0) tokens.refresh_by(Deadline::clock::now() + session_lifetime_ / 2);
-    return {};
-  }
-  // A challenge is an error. The server sends its message once the client has confirmed it (RFC 7628, 3.2.3).
-  const auto reply = call<wire::SaslAuthenticateResponse>(
-      wire::SaslAuthenticateRequest{.auth_bytes = as_bytes(std::string_view("\1"))});
-  std::string why(reply ? reply->message.error_message.value_or("") : "");
-  if (!why.contains(*challenge)) why.append(why.empty() ? "" : " ").append(*challenge);
-  return failure(wire::ApiKey::sasl_authenticate, Kind::authentication_failed, Errc::invalid_argument,
-                 std::move(why));
-}
-
-Result<std::string> BlockingClient::present(std::string_view token) {
-  const auto reply =
-      call<wire::SaslAuthenticateResponse>(wire::SaslAuthenticateRequest{.auth_bytes = as_bytes(token)});
-  if (!reply) return std::unexpected(reply.error());
-  const auto& answer = reply->message;
-  if (answer.error_code == wire::ErrorCode::none) {
-    session_lifetime_ = std::chrono::milliseconds(
-        std::clamp<std::int64_t>(answer.session_lifetime_ms, 0, kSessionLifetimeMsMax));
-    if (session_lifetime_.count() > 0)
-      reauthenticate_at_ = Deadline::clock::now() + session_lifetime_ * 2 / 3;
-    return std::string(as_text(answer.auth_bytes));
-  }
-  std::string why(answer.error_message.value_or(""));
-  if (why.empty()) why = wire::to_string(answer.error_code);
-  return failure(wire::ApiKey::sasl_authenticate, Kind::authentication_failed, Errc::invalid_argument,
-                 std::move(why));
 }
 
 bool BlockingClient::grow_request_buffer() {

@@ -13,7 +13,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "tls_client_session.h"
+#include "esc/client/tls_client_session.h"
 
 namespace esc::client {
 

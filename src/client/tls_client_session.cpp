@@ -1,4 +1,4 @@
-#include "tls_client_session.h"
+#include "esc/client/tls_client_session.h"
 
 #include <arpa/inet.h>
 #include <openssl/err.h>

@@ -5,16 +5,32 @@
 #include <sys/socket.h>
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/ssl/error.hpp>
 #include <cerrno>
+#include <charconv>
 #include <chrono>
 #include <utility>
 #include <vector>
 
 #include "client_stream.h"
+#include "esc/base/text.h"
 #include "esc/tls/link_keys.h"
 
 namespace esc::ops {
+
+Result<TcpAddress> parse_tcp_address(std::string_view address) {
+  const std::size_t colon = address.rfind(':');
+  std::string_view host = address.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const std::string_view digits = colon == std::string_view::npos ? "" : address.substr(colon + 1);
+  const char* const end = digits.data() + digits.size();
+  std::uint16_t port = 0;
+  const auto [read_to, problem] = std::from_chars(digits.data(), end, port);
+  if (problem != std::errc() || read_to != end || host.empty() || shown(host) != host)
+    return fail(Errc::invalid_argument, shown(address) + " is not a valid address (HOST:PORT)");
+  return TcpAddress{.host = std::string(host), .port = port};
+}
 
 struct TcpClient::Impl : std::enable_shared_from_this<Impl> {
   using Tcp = boost::asio::ip::tcp;
@@ -65,17 +81,16 @@ TcpClient::~TcpClient() {
 }
 
 void TcpClient::connect(Nanos timeout, Done done) {
-  const std::size_t colon = impl_->address.rfind(':');
-  std::string host = impl_->address.substr(0, colon);
-  const std::string port = impl_->address.substr(colon + 1);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  StreamError is_name;
-  const auto numeric = boost::asio::ip::make_address(host, is_name);
-  if (!is_name) {
-    const Impl::Tcp::endpoint endpoint(numeric, static_cast<std::uint16_t>(std::stoul("0" + port)));
-    return impl_->connect({endpoint}, timeout, std::move(done));
+  const Result<TcpAddress> target = parse_tcp_address(impl_->address);
+  if (!target) {
+    boost::asio::post(impl_->stream.get_executor(),
+                      [done = std::move(done), error = target.error()] { done(std::unexpected(error)); });
+    return;
   }
-  impl_->resolver.async_resolve(host, port,
+  StreamError is_name;
+  const auto numeric = boost::asio::ip::make_address(target->host, is_name);
+  if (!is_name) return impl_->connect({Impl::Tcp::endpoint(numeric, target->port)}, timeout, std::move(done));
+  impl_->resolver.async_resolve(target->host, std::to_string(target->port),
                                 [impl = impl_, timeout, done = std::move(done)](
                                     StreamError error, const Impl::Tcp::resolver::results_type& found) {
                                   if (impl->closed) error = boost::asio::error::operation_aborted;
@@ -102,6 +117,12 @@ void TcpClient::read_some(ByteSpan buffer, Done done) {
 void TcpClient::write_some(ByteView bytes, Done done) {
   impl_->stream.async_write_some(boost::asio::const_buffer(bytes.data(), bytes.size()),
                                  impl_->handler_for(std::move(done)));
+}
+
+std::size_t TcpClient::read_available(ByteSpan buffer) const {
+  const int fd = impl_->stream.next_layer().socket().native_handle();
+  const ssize_t bytes = ::recv(fd, buffer.data(), buffer.size(), MSG_DONTWAIT);
+  return bytes < 0 ? 0 : static_cast<std::size_t>(bytes);
 }
 
 bool TcpClient::idle() const {

@@ -46,6 +46,17 @@ TEST_F(TcpClientTest, names_the_address_in_its_errors) {
   EXPECT_FALSE(tcp->idle());
 }
 
+TEST_F(TcpClientTest, rejects_malformed_addresses) {
+  for (const std::string address :
+       {"127.0.0.1", "127.0.0.1:", "127.0.0.1:-1", "127.0.0.1:65536", "127.0.0.1:9x",
+        "127.0.0.1:99999999999999999999999", ":9092", "a\nb:9092"})
+    EXPECT_FALSE(parse_tcp_address(address)) << address;
+  EXPECT_EQ(parse_tcp_address("[::1]:9092").value().host, "::1");
+  TcpClient malformed(context, "127.0.0.1:");
+  malformed.connect(kSecond, record());
+  EXPECT_EQ(run(), "127.0.0.1: is not a valid address (HOST:PORT)");
+}
+
 TEST_F(TcpClientTest, does_not_connect_if_it_is_destroyed_during_the_name_lookup) {
   port.listen();
   tcp->connect(3600 * kSecond, record());

@@ -97,9 +97,6 @@ class BlockingClient {
         deadline_(deadline),
         request_tracker_(speaker.client_id) {}
   [[nodiscard]] Status authenticate_sasl(const SaslCredentials& login);
-  [[nodiscard]] Status present_token(TokenSource& tokens, std::string_view message);
-  // Sends one SaslAuthenticate request and returns the server's SASL message.
-  [[nodiscard]] Result<std::string> present(std::string_view token);
   template <class Request>
   [[nodiscard]] Status send_at(const Request& request, std::int16_t version) {
     if (request_tracker_.idle()) {

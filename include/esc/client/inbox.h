@@ -27,6 +27,8 @@ class Inbox {
   void append(ByteView bytes);
   // Returns the next complete message without its size prefix. It is valid until room() or append().
   [[nodiscard]] std::optional<ByteView> next();
+  // Returns true if next() has returned all received bytes.
+  [[nodiscard]] bool empty() const { return begin_ == end_; }
   // Returns the framing error, or null if there is none. After an error, the caller must close the
   // connection.
   [[nodiscard]] const char* broken() const { return broken_; }

@@ -5,12 +5,15 @@
 // function that received it has returned. It may run after the TcpClient has been destroyed.
 //
 // Errors: operations fail with Errc::timeout or Errc::closed, and the message begins with the address.
+// connect() fails with Errc::invalid_argument if the address is malformed.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "esc/base/bytes.h"
 #include "esc/base/result.h"
@@ -22,6 +25,13 @@ class io_context;
 }
 
 namespace esc::ops {
+
+struct TcpAddress {
+  std::string host;  // without the brackets of an IPv6 address
+  std::uint16_t port = 0;
+};
+// Parses HOST:PORT or [IPV6]:PORT. The host contains no character that shown() would escape.
+[[nodiscard]] Result<TcpAddress> parse_tcp_address(std::string_view address);
 
 class TcpClient {
  public:
@@ -42,6 +52,8 @@ class TcpClient {
   void expire_after(Nanos timeout);
   void read_some(ByteSpan buffer, Done done);
   void write_some(ByteView bytes, Done done);
+  // Reads the bytes that have already arrived, without waiting or decrypting. Returns 0 if there are none.
+  [[nodiscard]] std::size_t read_available(ByteSpan buffer) const;
   // Returns true if the connection is open and has no unread data.
   [[nodiscard]] bool idle() const;
 
