@@ -58,16 +58,17 @@ side_thread = executable('test_side_thread', side_thread_test, '../src/shard/sid
                          dependencies: [libraries['io'], dep_lz4, dep_zstd, dep_zlib, dep_snappy, dep_gtest, threads],
                          include_directories: include, override_options: quickly_built)
 test('side_thread', side_thread, protocol: 'gtest', suite: 'unit')
-# The specifications of transactions and of scale-out. Their searches need the optimiser, under sanitizers too.
+# The specifications of transactions, scale-out and mirrors. Their searches need the optimiser, under sanitizers too.
 subdir('transaction_model')
 subdir('scale_model')
-model = executable('test_models', transaction_model, scale_model, dependencies: [libraries['catalog'], dep_fmt, dep_gtest, threads],
-                   override_options: ['optimization=2'])
+subdir('mirror_model')
+model = executable('test_models', transaction_model, scale_model, mirror_model,
+                   dependencies: [libraries['catalog'], dep_fmt, dep_gtest, threads], override_options: ['optimization=2'])
 test('models', model, args: '--gtest_filter=-PlannerHistories.*', protocol: 'gtest', suite: 'unit', timeout: 300)
 test('planner-histories', model, args: '--gtest_filter=PlannerHistories.*', protocol: 'gtest', suite: 'slow', timeout: 400)
 # Those that do much more with ESC_LONG=1. Under sanitizers that takes hours, so `tools/check --long` has them from the release build.
 executable('exhaustive', 'wal/crash_test.cpp', 'wal/damage_test.cpp', 'wal/truncation_test.cpp', 'replica/raft_group_test.cpp', transaction_model,
-           scale_model,
+           scale_model, mirror_model,
            include_directories: include_directories('.'), dependencies: [libraries['replica'], libraries['sim'], libraries['catalog'], dep_fmt, dep_gtest, threads] + allocator,
            build_by_default: false)
 # What esctl works out by itself; its commands are tested end to end.

@@ -1,0 +1,1 @@
+mirror_model = files('partition_test.cpp', 'rounds_test.cpp')
