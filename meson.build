@@ -69,7 +69,7 @@ modules = [
   'broker', 'ops',
   'shard', 'async', 'oauth',
   'async_client',
-  'search', 'monitor',
+  'search', 'monitor', 'mirror',
   'http',
   'app',
 ]

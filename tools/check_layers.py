@@ -25,7 +25,7 @@ FLOORS = [
     ["broker", "ops"],
     ["shard", "async", "oauth"],
     ["async_client"],
-    ["search", "monitor"],
+    ["search", "monitor", "mirror"],
     ["http"],
     ["app"],
 ]

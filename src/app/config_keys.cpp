@@ -253,6 +253,10 @@ void add_login_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(number(ESC_KEY(audit.topic), KeyKind::boolean, 0, 1,
                         "Also write audit records to the topic __audit, which is read-only for clients. This "
                         "key implies audit.log. Set it on every node."));
+  keys.push_back(text(ESC_KEY(mirror.credentials_dir),
+                      "Directory of the Kafka properties files with which mirrors authenticate to their "
+                      "sources. esctl mirror create --credentials NAME selects NAME.properties, which the "
+                      "node reads for each new connection."));
 }
 
 void add_tls_keys(std::vector<ConfigKey>& keys) {

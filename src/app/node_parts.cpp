@@ -13,6 +13,7 @@
 #include "esc/base/wall_clock.h"
 #include "esc/host/descriptors.h"
 #include "esc/http/site.h"
+#include "esc/mirror/thread.h"
 #include "esc/shard/saved_layout.h"
 #include "http_access.h"
 #include "module_options.h"
@@ -165,6 +166,18 @@ Status NodeParts::start_admin(const NodeIdentity& identity, const std::vector<op
   return {};
 }
 
+void NodeParts::start_mirrors() {
+  mirrors = mirror::start_thread(
+      {.connector = {.own_address = [this] { return kafka_address(); },
+                     .secret = secret,
+                     .previous_secret = config.cluster.previous_secret,
+                     .tls = config.kafka.tls,
+                     .advertised_address = to_string(advertised_address(config))},
+       .credentials_directory = config.mirror.credentials_dir,
+       .prepare_thread = [this] { prepare_housekeeping_thread("esc-mirror", plan.housekeeping_cpus); }},
+      logger.source("mirror"));
+}
+
 Status NodeParts::create_cores(const NodeIdentity& identity) {
   const auto cores = static_cast<std::uint32_t>(plan.cores.size());
   const std::uint64_t descriptors = host::raise_descriptor_limit();
@@ -186,6 +199,7 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
     options.broker.connections_max = of_loop.connections_max;
     if (core == 0) options.broker.http_usage = http_usage.get();
     options.broker.inspector = &*inspector;
+    options.broker.mirrors = mirrors.get();
     options.broker.node_users = users;
     options.broker.enforces_without_catalog =
         directory->authorization_was_enforced() && shard::may_lack_catalog(files, config.data_dir);
@@ -273,6 +287,7 @@ Status NodeParts::open() {
   if (Status status = read_certificates(identity); !status) return status;
   if (Status status = start_issuers(identity); !status) return status;
   if (Status status = start_monitoring(identity); !status) return status;
+  start_mirrors();
   return create_cores(identity);
 }
 
@@ -300,6 +315,7 @@ void NodeParts::close_cores() {
   for (auto* const thread : {&side_thread, &handshake_thread, &link_thread, &file_thread}) thread->reset();
   node.reset();
   loops.clear();
+  mirrors.reset();
   // The socket is missing if the file system does not support sockets.
   static_cast<void>(files.remove(own_socket(config)).has_value());
 }

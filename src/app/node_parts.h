@@ -1,8 +1,8 @@
 // The components of a node, constructed from its configuration. The caller runs the shards: `node.cpp` gives
 // each one a thread, and a test steps them itself.
 //
-// Threading: the main thread. open() starts the threads for HTTP, the token issuers, the flight recorder and
-// side calls, and the destructor ends them.
+// Threading: the main thread. open() starts the threads for HTTP, mirrors, the token issuers, the flight
+// recorder and side calls, and the destructor ends them.
 #pragma once
 
 #include <atomic>
@@ -15,6 +15,7 @@
 #include "data_directory.h"
 #include "drift_monitor.h"
 #include "esc/app/config.h"
+#include "esc/broker/mirror_host.h"
 #include "esc/flight/recorder.h"
 #include "esc/io/kernel_loop.h"
 #include "esc/io/ports.h"
@@ -68,9 +69,10 @@ struct NodeParts {
   std::optional<ListenerCertificates> certificates;  // set by open()
   std::optional<oauth::Issuers> issuers;             // set by open()
   std::atomic<ops::NodeState> state{ops::NodeState::starting};
-  std::optional<flight::Recorder> recorder;  // set by open()
-  std::optional<NodeInspector> inspector;    // set by open()
-  io::Ports ports;                           // the ports of the datagram path
+  std::optional<flight::Recorder> recorder;     // set by open()
+  std::optional<NodeInspector> inspector;       // set by open()
+  std::unique_ptr<broker::MirrorHost> mirrors;  // set by open()
+  io::Ports ports;                              // the ports of the datagram path
   std::vector<std::unique_ptr<io::KernelLoop>> loops;
   std::unique_ptr<shard::Node> node;                   // set by open()
   std::unique_ptr<shard::SideThreadPool> side_thread;  // uses the shards' memory, so it is destroyed first
@@ -89,6 +91,7 @@ struct NodeParts {
   [[nodiscard]] Status start_monitoring(const NodeIdentity& identity);
   [[nodiscard]] Status start_admin(const NodeIdentity& identity, const std::vector<ops::HttpPage>& pages,
                                    std::shared_ptr<ops::History> history);
+  void start_mirrors();
   [[nodiscard]] Status create_cores(const NodeIdentity& identity);
   [[nodiscard]] std::shared_ptr<ops::History> open_history();
   // Returns the address at which the node reaches its own Kafka listener. It is empty until the port is

@@ -24,7 +24,7 @@ module_sources = files(
   'api/describe_log_dirs.cpp', 'api/describe_producers.cpp', 'api/describe_quorum.cpp',
   'api/describe_topic_partitions.cpp', 'api/dispatch.cpp', 'api/elect_leaders.cpp', 'api/features.cpp',
   'api/fetch.cpp', 'api/find_coordinator.cpp', 'api/init_producer_id.cpp', 'api/list_offsets.cpp',
-  'api/metadata.cpp', 'api/mutations.cpp', 'api/node_status.cpp', 'api/offset_for_leader_epoch.cpp', 'api/produce.cpp',
+  'api/metadata.cpp', 'api/mirror_admin.cpp', 'api/mirror_copies.cpp', 'api/mutations.cpp', 'api/node_status.cpp', 'api/offset_for_leader_epoch.cpp', 'api/produce.cpp',
   'api/raft_group_admin.cpp', 'api/reassignments.cpp', 'api/denials.cpp', 'api/sasl.cpp', 'api/shown_settings.cpp', 'api/slow_section.cpp', 'api/status_sections.cpp', 'api/topics.cpp',
   'api/transactional_producers.cpp', 'api/transactions.cpp', 'api/upgrade.cpp', 'api/users.cpp', 'api/write_txn_markers.cpp',
 )

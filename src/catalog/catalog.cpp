@@ -11,7 +11,7 @@ namespace {
 
 // The catalog is saved in the lowest version that can represent it. Version 2 adds nodes. Version 3 adds
 // leader preferences, the Raft group count and dynamic settings. Version 4 adds users, ACLs and quotas.
-// Version 5 adds credential origins, user groups, logouts, placements, draining nodes and a split.
+// Version 5 adds credential origins, user groups, logouts, placements, draining nodes, mirrors and a split.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;
@@ -20,6 +20,19 @@ constexpr std::uint32_t kStateVersionOfLevel4 = 5;
 
 std::string principal_of(std::string_view user) {
   return std::string(auth::kPrincipalPrefix) + std::string(user);
+}
+
+void exclude(NameFilter& filter, const NamePatterns& patterns) {
+  for (const std::string& pattern : patterns) {
+    if (std::ranges::count(filter.excluded, pattern) == 0) filter.excluded.push_back(pattern);
+  }
+}
+
+void turn_off_retention(Settings& overrides) {
+  for (const std::string_view key : {"retention.ms", "retention.bytes"}) {
+    std::erase_if(overrides, [key](const auto& setting) { return setting.first == key; });
+    overrides.emplace_back(key, "-1");
+  }
 }
 
 }  // namespace
@@ -200,6 +213,50 @@ CatalogChange Catalog::apply_change(command::SetDraining command) {
   return {};
 }
 
+CatalogChange Catalog::apply_change(command::SetMirror command) {
+  if (command.mirror.id == Index(0)) command.mirror.id = applied_;
+  std::string name = command.mirror.name;
+  mirrors_.insert_or_assign(std::move(name), std::move(command.mirror));
+  return {};
+}
+
+CatalogChange Catalog::apply_change(const command::DeleteMirror& command) {
+  mirrors_.erase(command.name);
+  return {};
+}
+
+CatalogChange Catalog::apply_change(command::CreateCopy command) {
+  command.topic.source.since = applied_;
+  command.topic.source.follows = true;
+  return apply_change(command::CreateTopic{std::move(command.topic)});
+}
+
+CatalogChange Catalog::apply_change(const command::Promote& command) {
+  const auto found = mirrors_.find(command.mirror);
+  if (found == mirrors_.end()) return {};
+  Mirror& mirror = found->second;
+  const Promotion& promotion = command.promotion;
+  exclude(mirror.topics, promotion.topics);
+  exclude(mirror.groups, promotion.groups);
+  for (auto& [name, topic] : topics_) {
+    if (topic.source.mirror != mirror.id || !topic.source.follows || !matches_any(promotion.topics, name))
+      continue;
+    topic.source.since = applied_;
+    topic.source.follows = false;
+    topic.source.gap = promotion.gap;
+    if (promotion.keep) turn_off_retention(topic.overrides);
+  }
+  return {.promoted = true};
+}
+
+std::vector<std::pair<TopicId, TopicSource>> Catalog::topic_sources() const {
+  std::vector<std::pair<TopicId, TopicSource>> sources;
+  for (const auto& [name, topic] : topics_) {
+    if (topic.source.since != Index(0)) sources.emplace_back(topic.id, topic.source);
+  }
+  return sources;
+}
+
 void Catalog::add(Topic topic) {
   for (const PartitionAssignment& assignment : topic.partitions) note(assignment);
   count(topic, 1);
@@ -233,9 +290,10 @@ const GroupContents& Catalog::contents(RaftGroupId group) const {
 
 void Catalog::save(std::vector<std::byte>& out) const {
   ByteWriter writer(out);
+  const auto sources = topic_sources();
   const bool of_level_4 =
-      !logouts_.empty() || !placements_.empty() || !draining_.empty() ||
-      std::ranges::any_of(users_, [](const auto& named) {
+      !mirrors_.empty() || !sources.empty() || !logouts_.empty() || !placements_.empty() ||
+      !draining_.empty() || std::ranges::any_of(users_, [](const auto& named) {
         return named.second.origin != CredentialOrigin::unrecorded || !named.second.groups.empty();
       });
   const bool of_level_3 = !users_.empty() || !acls_.empty() || !quotas_.empty() || of_level_4;
@@ -271,6 +329,9 @@ void Catalog::save(std::vector<std::byte>& out) const {
   write_fields(writer, logouts_);
   write_fields(writer, placements_);
   write_fields(writer, draining_);
+  writer.number(static_cast<std::uint32_t>(mirrors_.size()));
+  for (const auto& [name, mirror] : mirrors_) write_fields(writer, mirror);
+  write_fields(writer, sources);
   if (split_) write_fields(writer, *split_);
 }
 
@@ -303,6 +364,7 @@ Status Catalog::load(ByteView state) {
   acls_.clear();
   acl_count_ = 0;
   quotas_.clear();
+  mirrors_.clear();
   if (version >= kStateVersionWithNodes) nodes_ = read_fields<NodeList>(reader);
   if (version >= kStateVersionOfLevel2) {
     leader_preferences_ = read_fields<std::vector<LeaderPreference>>(reader);
@@ -316,20 +378,37 @@ Status Catalog::load(ByteView state) {
     for (auto& each : read_fields<std::vector<std::pair<QuotaEntity, QuotaValues>>>(reader))
       quotas_.insert(std::move(each));
   }
-  if (version >= kStateVersionOfLevel4) {
-    for (auto& [name, user] : users_) {
-      user.origin = read_fields<CredentialOrigin>(reader);
-      user.groups = read_fields<std::vector<std::string>>(reader);
-    }
-    for (auto& each : read_fields<std::vector<std::pair<std::string, Logouts>>>(reader))
-      logouts_.insert(std::move(each));
-    for (auto& each : read_fields<std::vector<std::pair<RaftGroupId, Placement>>>(reader))
-      placements_.insert(std::move(each));
-    draining_ = read_fields<std::vector<NodeId>>(reader);
-    if (!reader.at_end()) split_ = read_fields<Split>(reader);
-  }
+  if (version >= kStateVersionOfLevel4) load_level_4(reader);
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint cannot be decoded");
   return {};
+}
+
+void Catalog::load_level_4(ByteReader& reader) {
+  for (auto& [name, user] : users_) {
+    user.origin = read_fields<CredentialOrigin>(reader);
+    user.groups = read_fields<std::vector<std::string>>(reader);
+  }
+  for (auto& each : read_fields<std::vector<std::pair<std::string, Logouts>>>(reader))
+    logouts_.insert(std::move(each));
+  for (auto& each : read_fields<std::vector<std::pair<RaftGroupId, Placement>>>(reader))
+    placements_.insert(std::move(each));
+  draining_ = read_fields<std::vector<NodeId>>(reader);
+  for (Mirror& mirror : read_fields<std::vector<Mirror>>(reader))
+    apply_change(command::SetMirror{std::move(mirror)});
+  for (const auto& [id, source] : read_fields<std::vector<std::pair<TopicId, TopicSource>>>(reader)) {
+    if (Topic* const topic = known(id)) topic->source = source;
+  }
+  if (!reader.at_end()) split_ = read_fields<Split>(reader);
+}
+
+const Mirror* Catalog::find_mirror(std::string_view name) const {
+  const auto found = mirrors_.find(name);
+  return found == mirrors_.end() ? nullptr : &found->second;
+}
+
+const Mirror* Catalog::find_mirror(Index id) const {
+  const auto found = std::ranges::find(mirrors_, id, [](const auto& named) { return named.second.id; });
+  return found == mirrors_.end() ? nullptr : &found->second;
 }
 
 const Settings& Catalog::settings_of(const SettingsOwner& owner) const {

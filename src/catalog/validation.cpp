@@ -20,6 +20,7 @@
 #include "esc/catalog/topic_keys.h"
 #include "esc/catalog/user_change.h"
 #include "esc/wire/api/group_lag.h"
+#include "mirror_rules.h"
 #include "new_partitions.h"
 
 namespace esc::catalog {
@@ -107,17 +108,6 @@ Status check_level(const ValidationContext& context, const TopicOverrides& overr
               "esctl cluster upgrade --finalize");
 }
 
-struct Rejected {
-  wire::ErrorCode code;
-  std::string message;
-};
-// The result of validation. It holds nullopt if the request is valid but changes nothing.
-using Validated = std::expected<std::optional<CatalogCommand>, Rejected>;
-
-std::unexpected<Rejected> rejected(wire::ErrorCode code, std::string message) {
-  return std::unexpected(Rejected{code, std::move(message)});
-}
-
 std::unexpected<Rejected> no_such_topic(wire::ErrorCode code = wire::ErrorCode::unknown_topic_or_partition) {
   return rejected(code, "no such topic");
 }
@@ -146,7 +136,12 @@ struct Validator {
   Validated operator()(const EndSession& admin_request) const;
   Validated operator()(const MoveReplicas& admin_request) const;
   Validated operator()(const SplitRaftGroup& admin_request) const;
+  Validated operator()(const ChangeMirror& admin_request) const {
+    return validate_mirror_change(context, master, admin_request);
+  }
+  Validated operator()(const CopyTopic& admin_request) const;
 
+  [[nodiscard]] Validated add_partitions(const Topic& topic, std::int32_t added) const;
   [[nodiscard]] std::vector<NodeId> replicas(RaftGroupId group) const {
     return replicas_of(master, nodes_of(master, context.options).nodes, group);
   }
@@ -209,6 +204,7 @@ Validated Validator::operator()(const DeleteTopic& admin_request) const {
   if (topic == nullptr)
     return no_such_topic(by_id ? wire::ErrorCode::unknown_topic_id
                                : wire::ErrorCode::unknown_topic_or_partition);
+  if (topic->source.follows) return is_following(master, *topic);
   outcome.id = topic->id;
   if (by_id) outcome.topic = topic->name;
   return command::DeleteTopic{topic->id};
@@ -217,18 +213,43 @@ Validated Validator::operator()(const DeleteTopic& admin_request) const {
 Validated Validator::operator()(const AddPartitions& admin_request) const {
   const Topic* topic = master.find(std::string_view(admin_request.topic));
   if (topic == nullptr) return no_such_topic();
+  if (topic->source.follows) return is_following(master, *topic);
   const auto existing = static_cast<std::int32_t>(topic->partitions.size());
   if (admin_request.total <= existing) {
     return rejected(wire::ErrorCode::invalid_partitions,
                     "topic " + admin_request.topic + " has " + std::to_string(existing) +
                         " partitions; the new total must be larger (partitions cannot be removed)");
   }
-  const std::int32_t added = admin_request.total - existing;
-  if (std::string over =
-          over_limits(context, master, admin_request.topic, 0, static_cast<std::size_t>(added));
+  return add_partitions(*topic, admin_request.total - existing);
+}
+
+Validated Validator::add_partitions(const Topic& topic, std::int32_t added) const {
+  if (std::string over = over_limits(context, master, topic.name, 0, static_cast<std::size_t>(added));
       !over.empty())
     return rejected(wire::ErrorCode::policy_violation, std::move(over));
-  return command::AddPartitions{topic->id, assign_partitions(context, master, *topic, added)};
+  return command::AddPartitions{topic.id, assign_partitions(context, master, topic, added)};
+}
+
+Validated Validator::operator()(const CopyTopic& admin_request) const {
+  const Mirror* const mirror = master.find_mirror(admin_request.mirror);
+  if (mirror == nullptr || !mirror->started() || mirror->paused ||
+      !mirror->topics.selects(admin_request.topic))
+    return rejected(wire::ErrorCode::resource_not_found, "the mirror does not copy this topic now");
+  auto overrides = overrides_of_copy(context.options.topic_defaults, admin_request.settings);
+  if (!overrides) return rejected(wire::ErrorCode::invalid_config, std::move(overrides.error().message));
+  const Topic* const topic = master.find(std::string_view(admin_request.topic));
+  if (topic == nullptr || topic->source.mirror != mirror->id || topic->source.id != admin_request.source_id) {
+    Validated created = (*this)(CreateTopic{admin_request.topic, std::max(admin_request.partitions, 0)});
+    if (!created) return created;
+    Topic& copy = std::get<command::CreateTopic>(**created).topic;
+    copy.overrides = *std::move(overrides);
+    copy.source = {.mirror = mirror->id, .id = admin_request.source_id};
+    return command::CreateCopy{std::move(copy)};
+  }
+  const auto existing = static_cast<std::int32_t>(topic->partitions.size());
+  if (admin_request.partitions > existing) return add_partitions(*topic, admin_request.partitions - existing);
+  if (*overrides == topic->overrides) return {};
+  return command::SetOverrides{topic->id, *std::move(overrides)};
 }
 
 // Removes the confirmation of fewer replicas from the changes, and returns whether they had it.
@@ -256,6 +277,7 @@ Result<std::size_t> take_own_factor(SettingsChange& wanted, std::size_t factor) 
 Validated Validator::operator()(const ConfigureTopic& admin_request) const {
   const Topic* topic = master.find(std::string_view(admin_request.topic));
   if (topic == nullptr) return no_such_topic();
+  if (topic->source.follows) return is_following(master, *topic);
   SettingsChange wanted = admin_request.wanted;
   const bool may_reduce = take_confirmation(wanted);
   const auto factor = take_own_factor(wanted, own_factor(topic->overrides));

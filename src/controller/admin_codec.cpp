@@ -30,7 +30,9 @@ enum class AdminRequestKind : std::uint8_t {
   end_session = 12,
   change_user_and_groups = 13,
   move_replicas = 14,
-  split_raft_group = 15
+  split_raft_group = 15,
+  change_mirror = 16,
+  copy_topic = 17
 };
 
 struct ChangeUserAndGroups {
@@ -150,6 +152,16 @@ void write(ByteWriter& writer, const catalog::SplitRaftGroup& admin_request) {
   write_fields(writer, admin_request);
 }
 
+void write(ByteWriter& writer, const catalog::ChangeMirror& admin_request) {
+  write_fields(writer, AdminRequestKind::change_mirror);
+  write_fields(writer, admin_request);
+}
+
+void write(ByteWriter& writer, const catalog::CopyTopic& admin_request) {
+  write_fields(writer, AdminRequestKind::copy_topic);
+  write_fields(writer, admin_request);
+}
+
 std::vector<NodeId> nodes_of(const catalog::TopicOverrides& settings) {
   std::vector<NodeId> nodes;
   for (const auto& [place, node] : settings)
@@ -192,6 +204,8 @@ std::optional<catalog::CatalogRequest::Asked> admin_request_of(AdminRequestRecor
     case AdminRequestKind::change_quota:
     case AdminRequestKind::move_replicas:
     case AdminRequestKind::split_raft_group:
+    case AdminRequestKind::change_mirror:
+    case AdminRequestKind::copy_topic:
     case AdminRequestKind::end_session: break;  // see decode_admin_request()
   }
   return std::nullopt;  // a kind from a later release
@@ -223,6 +237,8 @@ std::optional<catalog::CatalogRequest> decode_admin_request(ByteReader& reader) 
   if (kind == AdminRequestKind::end_session) return read_own_layout<catalog::EndSession>(reader);
   if (kind == AdminRequestKind::move_replicas) return read_own_layout<catalog::MoveReplicas>(reader);
   if (kind == AdminRequestKind::split_raft_group) return read_own_layout<catalog::SplitRaftGroup>(reader);
+  if (kind == AdminRequestKind::change_mirror) return read_own_layout<catalog::ChangeMirror>(reader);
+  if (kind == AdminRequestKind::copy_topic) return read_own_layout<catalog::CopyTopic>(reader);
   if (kind == AdminRequestKind::change_user_and_groups) {
     auto read = read_fields<ChangeUserAndGroups>(reader);
     if (reader.failed()) return std::nullopt;

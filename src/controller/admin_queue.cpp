@@ -37,6 +37,7 @@ bool revokes(const Host& host, const catalog::CatalogRequest& admin_request) {
 
 bool depends_on_group_count(const catalog::CatalogRequest& admin_request) {
   return std::holds_alternative<catalog::CreateTopic>(admin_request.asked) ||
+         std::holds_alternative<catalog::CopyTopic>(admin_request.asked) ||
          std::holds_alternative<catalog::RaiseRaftGroupCount>(admin_request.asked) ||
          std::holds_alternative<catalog::SplitRaftGroup>(admin_request.asked);
 }

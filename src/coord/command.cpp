@@ -12,6 +12,20 @@ void put_kind(ByteWriter& writer, CommandKind kind) {
   writer.number(static_cast<std::uint8_t>(kind));
 }
 
+void put_offsets(ByteWriter& writer, std::string_view group, const std::vector<OffsetToCommit>& offsets) {
+  writer.text(group);
+  writer.number(static_cast<std::uint32_t>(offsets.size()));
+  for (const OffsetToCommit& offset : offsets) {
+    writer.text(offset.topic);
+    writer.bytes(offset.topic_id.bytes);
+    writer.number(offset.known_at);
+    writer.number(offset.partition);
+    writer.number(offset.offset);
+    writer.number(offset.leader_epoch);
+    writer.text(offset.metadata);
+  }
+}
+
 }  // namespace
 
 void put_member(ByteWriter& writer, const Member& member) {
@@ -131,6 +145,15 @@ ConsumerMember get_consumer(ByteReader& reader) {
   return member;
 }
 
+void put_mark(ByteWriter& writer, const CopyMark& mark) {
+  writer.number(mark.mirror);
+  writer.number(mark.round);
+}
+
+CopyMark get_mark(ByteReader& reader) {
+  return {.mirror = reader.number<std::uint64_t>(), .round = reader.number<std::uint64_t>()};
+}
+
 wire::Uuid get_uuid(ByteReader& reader) {
   wire::Uuid id;
   const ByteView bytes = reader.bytes(id.bytes.size());
@@ -167,17 +190,7 @@ void encode_commit(std::string_view group, const std::vector<OffsetToCommit>& of
   ByteWriter writer(out);
   put_kind(writer, producer ? CommandKind::stage : CommandKind::commit);
   if (producer) writer.number(*producer);
-  writer.text(group);
-  writer.number(static_cast<std::uint32_t>(offsets.size()));
-  for (const OffsetToCommit& offset : offsets) {
-    writer.text(offset.topic);
-    writer.bytes(offset.topic_id.bytes);
-    writer.number(offset.known_at);
-    writer.number(offset.partition);
-    writer.number(offset.offset);
-    writer.number(offset.leader_epoch);
-    writer.text(offset.metadata);
-  }
+  put_offsets(writer, group, offsets);
 }
 
 void encode_forget(std::string_view group, const std::vector<OffsetName>& offsets,
@@ -202,6 +215,20 @@ void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out) {
   ByteWriter writer(out);
   put_kind(writer, CommandKind::expire);
   writer.number(until_ms);
+}
+
+void encode_copy(std::string_view group, const CopyMark& mark, const std::vector<OffsetToCommit>& offsets,
+                 std::vector<std::byte>& out) {
+  ByteWriter writer(out);
+  put_kind(writer, CommandKind::copy);
+  put_mark(writer, mark);
+  put_offsets(writer, group, offsets);
+}
+
+void encode_release(std::string_view group, std::vector<std::byte>& out) {
+  ByteWriter writer(out);
+  put_kind(writer, CommandKind::release);
+  writer.text(group);
 }
 
 std::optional<State::Decoded> State::decode(ByteView bytes) {
@@ -236,8 +263,11 @@ std::optional<State::Decoded> State::decode(ByteView bytes) {
       }
       break;
     }
-    case CommandKind::stage: command.producer = reader.number<std::int64_t>(); [[fallthrough]];
+    case CommandKind::stage:
+    case CommandKind::copy:
     case CommandKind::commit: {
+      if (command.kind == CommandKind::stage) command.producer = reader.number<std::int64_t>();
+      if (command.kind == CommandKind::copy) command.mark = get_mark(reader);
       command.group = reader.text();
       const std::uint32_t count = reader.count(kOffsetBytesMin);
       for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {
@@ -262,6 +292,7 @@ std::optional<State::Decoded> State::decode(ByteView bytes) {
       }
       break;
     }
+    case CommandKind::release:
     case CommandKind::remove: command.group = reader.text(); break;
     case CommandKind::expire: command.until_ms = reader.number<std::int64_t>(); break;
     case CommandKind::nothing: break;
@@ -294,7 +325,10 @@ std::string describe_command(ByteView bytes) {
       for (const std::string& id : command->gone) text += (text.back() == '[' ? "" : " ") + id + " gone";
       return text + "]";
     case CommandKind::stage:
-      text = "producer " + std::to_string(command->producer) + " stages ";
+    case CommandKind::copy:
+      text = command->kind == CommandKind::copy
+                 ? "mirror " + std::to_string(command->mark.mirror) + " copies "
+                 : "producer " + std::to_string(command->producer) + " stages ";
       [[fallthrough]];
     case CommandKind::commit:
     case CommandKind::forget:
@@ -305,6 +339,7 @@ std::string describe_command(ByteView bytes) {
       }
       return text;
     case CommandKind::remove: return "remove " + command->group;
+    case CommandKind::release: return "release " + command->group;
     case CommandKind::expire: return "expire until=" + std::to_string(command->until_ms);
     case CommandKind::nothing: return "nothing";
   }

@@ -18,7 +18,9 @@ enum class CommandKind : std::uint8_t {
   expire = 5,
   nothing = 6,    // a no-op that earlier versions proposed before they responded to OffsetFetch
   consumers = 7,  // since feature level 2
-  stage = 8       // since feature level 3
+  stage = 8,      // since feature level 3
+  copy = 9,       // since feature level 4
+  release = 10    // since feature level 4
 };
 
 // Minimum encoded sizes, used to check array counts against the remaining bytes.
@@ -41,12 +43,15 @@ struct State::Decoded {
   std::vector<Offset> offsets;
   std::int64_t until_ms = 0;
   std::int64_t producer = -1;
+  CopyMark mark;
 };
 
 void put_member(ByteWriter& writer, const Member& member);
 [[nodiscard]] Member get_member(ByteReader& reader);
 void put_consumer(ByteWriter& writer, const ConsumerMember& member);
 [[nodiscard]] ConsumerMember get_consumer(ByteReader& reader);
+void put_mark(ByteWriter& writer, const CopyMark& mark);
+[[nodiscard]] CopyMark get_mark(ByteReader& reader);
 [[nodiscard]] wire::Uuid get_uuid(ByteReader& reader);
 
 }  // namespace esc::coord

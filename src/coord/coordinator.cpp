@@ -151,8 +151,13 @@ ErrorCode Coordinator::check_request(std::string_view group) const {
   return group.empty() ? ErrorCode::invalid_group_id : ErrorCode::none;
 }
 
+ErrorCode Coordinator::check_change(std::string_view group) const {
+  const ErrorCode code = check_request(group);
+  return code == ErrorCode::none && parts_->offsets.follows(group) ? ErrorCode::policy_violation : code;
+}
+
 void Coordinator::join(Token token, const wire::JoinGroupRequest& request, const JoinContext& context) {
-  ErrorCode code = check_request(request.group_id);
+  ErrorCode code = check_change(request.group_id);
   if (code == ErrorCode::none && request.group_id.size() > kGroupIdBytesMax)
     code = ErrorCode::invalid_group_id;
   if (code != ErrorCode::none) return parts_->ledger.respond(token, code, request.member_id);
@@ -188,11 +193,18 @@ ErrorCode Coordinator::leave(const wire::LeaveGroupRequest& request, std::int16_
 void Coordinator::consumer_heartbeat(Token token, const wire::ConsumerGroupHeartbeatRequest& request,
                                      const JoinContext& context) {
   if (!leading_) return parts_->ledger.respond(token, ErrorCode::not_coordinator, request.member_id);
+  if (parts_->offsets.follows(request.group_id)) {
+    return parts_->ledger.respond({.token = token,
+                                   .code = ErrorCode::policy_violation,
+                                   .member_id = std::string(request.member_id),
+                                   .message = "the consumer group follows a mirror; use another group id, or "
+                                              "run esctl mirror promote"});
+  }
   parts_->consumers.consumer_heartbeat(token, request, context);
 }
 
 void Coordinator::commit(Token token, const CommitRequest& request) {
-  if (const ErrorCode code = check_request(request.group); code != ErrorCode::none)
+  if (const ErrorCode code = check_change(request.group); code != ErrorCode::none)
     return parts_->ledger.respond(token, code);
   parts_->offsets.commit(token, request);
 }
@@ -203,7 +215,7 @@ ErrorCode Coordinator::check_reader(std::string_view group, std::optional<std::s
 }
 
 void Coordinator::remove_group(Token token, std::string_view group) {
-  if (const ErrorCode code = check_request(group); code != ErrorCode::none)
+  if (const ErrorCode code = check_change(group); code != ErrorCode::none)
     return parts_->ledger.respond(token, code);
   parts_->offsets.remove_group(token, group);
 }
@@ -211,9 +223,16 @@ void Coordinator::remove_group(Token token, std::string_view group) {
 void Coordinator::forget_offsets(Token token, std::string_view group, const std::vector<OffsetName>& offsets,
                                  std::vector<ErrorCode>& codes) {
   codes.assign(offsets.size(), ErrorCode::none);
-  if (const ErrorCode code = check_request(group); code != ErrorCode::none)
+  if (const ErrorCode code = check_change(group); code != ErrorCode::none)
     return parts_->ledger.respond(token, code);
   parts_->offsets.forget_offsets(token, group, offsets, codes);
+}
+
+void Coordinator::copy_offsets(Token token, std::string_view group, const CopyMark& mark,
+                               const std::vector<OffsetToCommit>& offsets) {
+  if (const ErrorCode code = check_request(group); code != ErrorCode::none)
+    return parts_->ledger.respond(token, code);
+  parts_->offsets.copy_offsets(token, group, mark, offsets);
 }
 
 void Coordinator::forget_topic(std::string_view group, std::string_view topic) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "command.h"
+
 namespace esc::coord {
 
 using wire::ErrorCode;
@@ -224,10 +226,12 @@ void Offsets::expire(WallMs wall_ms) {
   if (ledger_.now() < next_expiry_) return;
   delay_expiration();
   const std::int64_t until_ms = wall_ms - options_.offsets_retention_ms;
+  release_promoted_groups();
   if (!forget_left_topics(until_ms)) next_expiry_ = ledger_.now() + options_.expire_interval / 10;
   const bool any = std::ranges::any_of(ledger_.state().groups(), [&](const auto& group) {
     const StoredGroup& stored = group.second;
     if (!stored.empty() || (!stored.protocol_type.empty() && stored.empty_since_ms > until_ms)) return false;
+    if (stored.copy.mirror != 0) return false;
     if (stored.topics.empty()) return true;
     return std::ranges::any_of(stored.topics, [&](const auto& topic) {
       return std::ranges::any_of(topic.second.partitions,
@@ -238,6 +242,50 @@ void Offsets::expire(WallMs wall_ms) {
   std::vector<std::byte> command;
   encode_expire(until_ms, command);
   ledger_.propose(std::move(command), {});
+}
+
+bool Offsets::follows(std::string_view id) const {
+  const StoredGroup* const stored = ledger_.state().find(id);
+  return stored != nullptr && stored->copy.mirror != 0 &&
+         ledger_.topics().still_mirrors(stored->copy.mirror, id);
+}
+
+void Offsets::release_promoted_groups() {
+  for (const auto& [id, stored] : ledger_.state().groups()) {
+    if (stored.copy.mirror == 0 || follows(id)) continue;
+    std::vector<std::byte> command;
+    encode_release(id, command);
+    ledger_.propose(std::move(command), {.group = id});
+  }
+}
+
+// State::apply() repeats the check of the mark, because a client's change may be uncommitted now.
+void Offsets::copy_offsets(Token token, std::string_view id, const CopyMark& mark,
+                           const std::vector<OffsetToCommit>& offsets) {
+  const StoredGroup* const stored = ledger_.state().find(id);
+  if (ledger_.active(id) != nullptr || (stored != nullptr && stored->copy.mirror != mark.mirror))
+    return ledger_.respond(token, ErrorCode::duplicate_resource);
+  if (stored != nullptr && !stored->copy.accepts(mark))
+    return ledger_.respond(token, ErrorCode::fenced_leader_epoch);
+  if (id.size() > kGroupIdBytesMax) return ledger_.respond(token, ErrorCode::invalid_group_id);
+  if (stored == nullptr && ledger_.rejects_new_group(id))
+    return ledger_.respond(token, ErrorCode::invalid_commit_offset_size);
+  // The source may have collected the offsets in many commits, so they may need several commands.
+  auto next = offsets.begin();
+  do {
+    std::vector<OffsetToCommit> part;
+    for (std::size_t bytes = id.size(); next != offsets.end(); ++next) {
+      bytes += kOffsetBytesMin + next->topic.size() + next->metadata.size();
+      if (!part.empty() && bytes > options_.command_bytes_max / 2) break;
+      part.push_back(*next);
+    }
+    std::vector<std::byte> command;
+    encode_copy(id, mark, part, command);
+    ledger_.propose(std::move(command), {.kind = Completion::Kind::code,
+                                         .token = next == offsets.end() ? token : 0,
+                                         .group = std::string(id),
+                                         .offsets = static_cast<std::uint32_t>(part.size())});
+  } while (next != offsets.end());
 }
 
 void Offsets::forget_topic(std::string_view group, std::string_view topic) {

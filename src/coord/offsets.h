@@ -25,6 +25,10 @@ class Offsets {
   void forget_offsets(Token token, std::string_view id, const std::vector<OffsetName>& offsets,
                       std::vector<wire::ErrorCode>& codes);
   void forget_topic(std::string_view group, std::string_view topic);
+  void copy_offsets(Token token, std::string_view id, const CopyMark& mark,
+                    const std::vector<OffsetToCommit>& offsets);
+  // Returns true if a mirror owns the group and has not promoted it.
+  [[nodiscard]] bool follows(std::string_view id) const;
 
   // Schedules the next expiration one interval from now.
   void delay_expiration() { next_expiry_ = ledger_.now() + options_.expire_interval; }
@@ -39,6 +43,9 @@ class Offsets {
   // committed at or before `until_ms` are deleted. Returns false if another call is needed to delete the rest
   // of these offsets.
   [[nodiscard]] bool forget_left_topics(std::int64_t until_ms);
+
+  // Proposes to release the copied groups that were promoted, so that their offsets can expire.
+  void release_promoted_groups();
 
   Ledger& ledger_;
   const Options& options_;

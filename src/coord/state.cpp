@@ -13,7 +13,8 @@ namespace {
 // Version 2 adds KIP-848 groups (feature level 2), and version 3 adds staged offsets. Each is written only if
 // the state contains such data.
 constexpr std::uint32_t kStateVersion = 1;
-// Version 4 consists of state records. The staged offsets come first, and there is no group count.
+// Version 4 consists of state records. The staged offsets come first, and there is no group count. Each
+// group has a CopyMark.
 constexpr std::uint32_t kStateVersionMax = 4;
 // The estimated overhead of a map node and its strings.
 constexpr std::uint64_t kNodeBytes = 96;
@@ -80,6 +81,7 @@ void put_group(ByteWriter& writer, const std::string& name, const StoredGroup& g
     writer.number(static_cast<std::uint32_t>(group.consumers.size()));
     for (const auto& [id, member] : group.consumers) put_consumer(writer, member);
   }
+  if (version >= 4) put_mark(writer, group.copy);
   writer.number(static_cast<std::uint32_t>(group.topics.size()));
   for (const auto& [topic, offsets] : group.topics) put_topic(writer, topic, offsets);
 }
@@ -125,6 +127,7 @@ StoredGroup get_group(ByteReader& reader, std::uint32_t version) {
     group.members.insert_or_assign(std::move(id), std::move(member));
   }
   if (version >= 2) get_consumers(reader, group);
+  if (version >= 4) group.copy = get_mark(reader);
   const std::uint32_t topics = reader.count(32);
   for (std::uint32_t i = 0; i < topics && !reader.failed(); ++i) {
     std::string name = reader.text();
@@ -145,16 +148,21 @@ bool State::apply(Index index, WallMs timestamp, ByteView bytes) {
   auto command = decode(bytes);
   if (!command) return false;
   advance(index, timestamp);
+  // The coordinator also deletes offsets by itself, so `forget` is no sign of a client.
+  if (command->kind != CommandKind::copy && command->kind != CommandKind::forget)
+    release(command->group, log_time_ms_);
   switch (command->kind) {
     case CommandKind::members: set_members(*command, log_time_ms_); break;
     case CommandKind::consumers: change_consumers(*command, log_time_ms_); break;
     case CommandKind::commit: commit(*command, index, log_time_ms_); break;
     case CommandKind::stage: stage(*command, index); break;
     case CommandKind::forget: forget(*command); break;
+    case CommandKind::copy: copy(*command, index, log_time_ms_); break;
     case CommandKind::remove:
       if (const auto found = groups_.find(command->group); found != groups_.end()) drop(found);
       break;
     case CommandKind::expire: expire(command->until_ms); break;
+    case CommandKind::release:
     case CommandKind::nothing: break;
   }
   return true;
@@ -266,13 +274,37 @@ void State::forget(Decoded& command) {
   }
 }
 
+void State::copy(Decoded& command, Index index, std::int64_t now_ms) {
+  if (const StoredGroup* const group = find(command.group); group && !group->copy.accepts(command.mark))
+    return;
+  Decoded deleted{.group = command.group};
+  const auto is_deleted = [](const Decoded::Offset& offset) { return offset.value.offset < 0; };
+  std::ranges::copy_if(command.offsets, std::back_inserter(deleted.offsets), is_deleted);
+  std::erase_if(command.offsets, is_deleted);
+  commit(command, index, now_ms);
+  forget(deleted);
+  const auto group = groups_.find(command.group);
+  group->second.copy = command.mark;
+  if (group->second.topics.empty()) drop(group);
+}
+
+void State::release(std::string_view name, std::int64_t now_ms) {
+  const auto group = groups_.find(name);
+  if (group == groups_.end() || group->second.copy.mirror == 0) return;
+  before_change(name);
+  group->second.copy = {};
+  for (auto& [topic, offsets] : group->second.topics) {
+    for (auto& [partition, offset] : offsets.partitions) offset.committed_ms = now_ms;
+  }
+}
+
 // Retention starts when the last member leaves (KIP-211). In a group that only stores offsets, it starts at
 // each offset's commit.
 void State::expire(std::int64_t until_ms) {
   for (auto at = groups_.begin(); at != groups_.end();) {
     const auto group = at++;
     StoredGroup& stored = group->second;
-    if (!stored.empty()) continue;
+    if (!stored.empty() || stored.copy.mirror != 0) continue;
     if (!stored.protocol_type.empty() && stored.empty_since_ms > until_ms) continue;
     const auto expired = [until_ms](const auto& offset) { return offset.second.committed_ms <= until_ms; };
     const auto loses_offsets = [&](const auto& topic) {

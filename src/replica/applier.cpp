@@ -70,6 +70,7 @@ void Applier::apply_change(std::uint64_t serial) {
     case logfmt::EntryKind::level: adopt_level(decode_level(body), header_of(record).timestamp_ms); break;
     case logfmt::EntryKind::partition_config: set_rolling(partition, body); break;
     case logfmt::EntryKind::sequence: parts_.derived_state.remember_sequence(record); break;
+    case logfmt::EntryKind::mirror_mark: parts_.derived_state.remember_mark(record); break;
     case logfmt::EntryKind::producer_ids: {
       const auto block = decode_producer_ids(body);
       ESC_ASSERT_MSG(block.has_value(), "a committed producer_ids entry cannot be decoded");

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "esc/base/byte_codec.h"
+#include "esc/base/fields.h"
 
 namespace esc::replica {
 namespace {
@@ -60,6 +60,10 @@ std::vector<std::byte> encode_producer_ids(const ProducerIdBlock& block) {
   });
 }
 
+std::vector<std::byte> encode_mark(const MirrorMark& mark) {
+  return body_of([&](ByteWriter& writer) { write_fields(writer, mark); });
+}
+
 std::optional<PartitionIdentity> decode_identity(PartitionId id, ByteView body) {
   ByteReader reader(body);
   PartitionIdentity identity;
@@ -113,6 +117,13 @@ std::optional<ProducerIdBlock> decode_producer_ids(ByteView body) {
   block.count = reader.number<std::uint32_t>();
   if (!reader.at_end()) return std::nullopt;
   return block;
+}
+
+std::unique_ptr<MirrorMark> decode_mark(ByteView body) {
+  ByteReader reader(body);
+  auto mark = std::make_unique<MirrorMark>(read_fields<MirrorMark>(reader));
+  if (!reader.at_end()) return nullptr;
+  return mark;
 }
 
 }  // namespace esc::replica

@@ -24,6 +24,7 @@ struct ProducerIdBlock {
 [[nodiscard]] std::vector<std::byte> encode_level(FeatureLevel level);
 [[nodiscard]] std::vector<std::byte> encode_sequence(const ProducerBatch& batch);
 [[nodiscard]] std::vector<std::byte> encode_producer_ids(const ProducerIdBlock& block);
+[[nodiscard]] std::vector<std::byte> encode_mark(const MirrorMark& mark);
 
 [[nodiscard]] std::optional<PartitionIdentity> decode_identity(PartitionId id, ByteView body);
 [[nodiscard]] std::optional<store::RollRules> decode_rolling(ByteView body);
@@ -31,5 +32,7 @@ struct ProducerIdBlock {
 [[nodiscard]] FeatureLevel decode_level(ByteView body);
 [[nodiscard]] std::optional<ProducerBatch> decode_sequence(PartitionId partition, ByteView body);
 [[nodiscard]] std::optional<ProducerIdBlock> decode_producer_ids(ByteView body);
+// Returns null for malformed input.
+[[nodiscard]] std::unique_ptr<MirrorMark> decode_mark(ByteView body);
 
 }  // namespace esc::replica

@@ -220,6 +220,14 @@ std::expected<std::int64_t, Errc> Proposals::take_producer_id() {
   return std::unexpected(Errc::busy);
 }
 
+std::expected<Index, Errc> Proposals::skip_foreign_producer_ids() {
+  constexpr std::uint64_t kForeignIdsEnd = std::uint64_t{1} << 32;
+  constexpr std::uint64_t kRandomIdsEnd = std::uint64_t{1} << (txn::kProducerCountBits - 1);
+  if (group_.derived_state.producers().ids_given() >= kForeignIdsEnd) return group_.commit;
+  const std::uint64_t first = kForeignIdsEnd + group_.context.env.prng.below(kRandomIdsEnd - kForeignIdsEnd);
+  return append_command(logfmt::EntryKind::producer_ids, PartitionId(0), encode_producer_ids({first, 0}));
+}
+
 void Proposals::raise_level(FeatureLevel level) {
   const RaftGroupContext& context = group_.context;
   ESC_ASSERT(level <= context.options.level_max);

@@ -35,12 +35,14 @@ class Proposals final : public CommandLog {
   [[nodiscard]] FeatureLevel level() const override;
   [[nodiscard]] std::expected<Index, Errc> set_log_start(PartitionId id, Offset start);
   [[nodiscard]] std::expected<std::int64_t, Errc> take_producer_id();
+  [[nodiscard]] std::expected<Index, Errc> skip_foreign_producer_ids();
   void raise_level(FeatureLevel level);
   void gain_leadership();
   void lose_leadership() { level_proposed_ = FeatureLevel(0); }
+  // Returns ok if commands are accepted now.
+  [[nodiscard]] Errc rejection() const;
 
  private:
-  [[nodiscard]] Errc rejection() const;
   [[nodiscard]] bool overtakes_first_batch(const ProducerBatch& batch) const;
   void confirm_clock(const Partition& partition, ByteView batch, std::optional<WallMs> max_timestamp);
   // Checks the sequence number of an idempotent producer's batch. If the batch is a retry, returns the

@@ -221,6 +221,18 @@ std::expected<std::int64_t, Errc> RaftGroup::take_producer_id() {
   return parts_->proposals.take_producer_id();
 }
 
+std::expected<Index, Errc> RaftGroup::propose_mirror_state(PartitionId id, const MirrorState& wanted) {
+  return parts_->mirroring.propose_mirror_state(id, wanted);
+}
+
+std::expected<Index, Errc> RaftGroup::append_copy(Partition& partition, const CopyChange& change) {
+  return parts_->mirroring.append_copy(partition, change);
+}
+
+std::expected<Index, Errc> RaftGroup::skip_foreign_producer_ids() {
+  return parts_->proposals.skip_foreign_producer_ids();
+}
+
 void RaftGroup::raise_level(FeatureLevel level) {
   parts_->proposals.raise_level(level);
 }

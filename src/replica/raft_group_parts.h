@@ -20,6 +20,7 @@
 #include "members/membership.h"
 #include "members/peers.h"
 #include "members/repair.h"
+#include "mirroring.h"
 #include "partitions/compactor.h"
 #include "partitions/expiry.h"
 #include "proposals.h"
@@ -51,6 +52,7 @@ struct RaftGroupParts : private ReplicatedLog::Owner, RaftGroupState {
   Leadership leadership;
   Checkpointer checkpointer;
   Proposals proposals;
+  Mirroring mirroring{*this, proposals};
   Expiry expiry;
   Compactor compactor;
   Splitter splitter;

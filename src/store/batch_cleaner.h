@@ -41,7 +41,7 @@ struct CleanerSettings {
   FateOf fate_of{};
   // After this many offsets without a retained record, the cleaner emits a placeholder (a tombstone or an
   // empty batch), because a batch can span at most 2^31 offsets.
-  std::int64_t gap_max = std::int64_t{1} << 30;
+  std::int64_t gap_max = std::int64_t{1} << 29;
   std::size_t batch_bytes_max = 1'048'588;  // a batch that grows beyond it is cut in two
 };
 

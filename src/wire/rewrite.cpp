@@ -97,6 +97,17 @@ void clear_transactional(ByteSpan batch) {
   stamp_crc(batch);
 }
 
+void clear_origin(ByteSpan batch) {
+  constexpr std::int16_t kCleared = kAttributeTransactional | kAttributeDeleteHorizon;
+  const BatchView view = *BatchView::parse(batch);
+  if (view.producer_id() == kNoProducerId && (view.attributes() & kCleared) == 0) return;
+  store_be(batch.data() + 21, static_cast<std::int16_t>(view.attributes() & ~kCleared));
+  store_be(batch.data() + 43, kNoProducerId);
+  store_be(batch.data() + 51, std::int16_t{-1});
+  store_be(batch.data() + 53, std::int32_t{-1});
+  stamp_crc(batch);
+}
+
 void write_empty_batch(std::span<std::byte, kBatchHeaderBytes> out, BatchView batch,
                        std::int64_t base_offset) {
   std::ranges::copy(batch.bytes().first(kBatchHeaderBytes), out.begin());

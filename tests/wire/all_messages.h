@@ -7,6 +7,7 @@
 #include "esc/wire/api/add_partitions_to_txn.h"
 #include "esc/wire/api/alter_client_quotas.h"
 #include "esc/wire/api/alter_configs.h"
+#include "esc/wire/api/alter_mirror.h"
 #include "esc/wire/api/alter_nodes.h"
 #include "esc/wire/api/alter_partition_reassignments.h"
 #include "esc/wire/api/alter_user.h"
@@ -14,6 +15,9 @@
 #include "esc/wire/api/api_versions.h"
 #include "esc/wire/api/consumer_group_describe.h"
 #include "esc/wire/api/consumer_group_heartbeat.h"
+#include "esc/wire/api/copy_offsets.h"
+#include "esc/wire/api/copy_records.h"
+#include "esc/wire/api/copy_topics.h"
 #include "esc/wire/api/create_acls.h"
 #include "esc/wire/api/create_partitions.h"
 #include "esc/wire/api/create_topics.h"
@@ -28,6 +32,7 @@
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/describe_groups.h"
 #include "esc/wire/api/describe_log_dirs.h"
+#include "esc/wire/api/describe_mirrors.h"
 #include "esc/wire/api/describe_nodes.h"
 #include "esc/wire/api/describe_producers.h"
 #include "esc/wire/api/describe_quorum.h"
@@ -52,6 +57,7 @@
 #include "esc/wire/api/list_partition_reassignments.h"
 #include "esc/wire/api/list_transactions.h"
 #include "esc/wire/api/metadata.h"
+#include "esc/wire/api/mirror_progress.h"
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/api/offset_commit.h"
@@ -117,13 +123,15 @@ void for_each_message(Visit&& visit) {
 template <class Visit>
 void for_each_own_message(Visit&& visit) {
   auto all = [&]<class... Message>() { (visit.template operator()<Message>(), ...); };
-  all.template
-  operator()<AlterNodesRequest, AlterNodesResponse, AlterUserRequest, AlterUserResponse,
-             DescribeClientsRequest, DescribeClientsResponse, DescribeNodesRequest, DescribeNodesResponse,
-             DescribeRefusalsRequest, DescribeRefusalsResponse, DescribeUsersRequest, DescribeUsersResponse,
-             GroupLagRequest, GroupLagResponse, NodeStatusRequest, NodeStatusResponse, RaiseGroupsRequest,
-             RaiseGroupsResponse, MoveReplicasRequest, MoveReplicasResponse, SplitRaftGroupRequest,
-             SplitRaftGroupResponse, UpgradeRequest, UpgradeResponse>();
+  all.template operator()<
+      AlterNodesRequest, AlterNodesResponse, AlterUserRequest, AlterUserResponse, DescribeClientsRequest,
+      DescribeClientsResponse, DescribeNodesRequest, DescribeNodesResponse, DescribeRefusalsRequest,
+      DescribeRefusalsResponse, DescribeUsersRequest, DescribeUsersResponse, GroupLagRequest,
+      GroupLagResponse, NodeStatusRequest, NodeStatusResponse, RaiseGroupsRequest, RaiseGroupsResponse,
+      MoveReplicasRequest, MoveReplicasResponse, SplitRaftGroupRequest, SplitRaftGroupResponse,
+      UpgradeRequest, UpgradeResponse, AlterMirrorRequest, AlterMirrorResponse, DescribeMirrorsRequest,
+      DescribeMirrorsResponse, MirrorProgressRequest, MirrorProgressResponse, CopyTopicsRequest,
+      CopyTopicsResponse, CopyRecordsRequest, CopyRecordsResponse, CopyOffsetsRequest, CopyOffsetsResponse>();
 }
 
 }  // namespace esc::wire::test

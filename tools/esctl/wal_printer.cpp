@@ -43,6 +43,7 @@ const char* kind_name(logfmt::EntryKind kind) {
     case logfmt::EntryKind::branch: return "share";
     case logfmt::EntryKind::transactional_id: return "transactional_id";
     case logfmt::EntryKind::split: return "split";
+    case logfmt::EntryKind::mirror_mark: return "mirror_mark";
   }
   return "unknown";
 }

@@ -170,6 +170,11 @@ struct AuditConfig {
   bool topic = false;  // write them to both the topic __audit and the server log
 };
 
+// [mirror]
+struct MirrorConfig {
+  std::string credentials_dir = "/etc/escd/mirrors";
+};
+
 // [peer]: links between the nodes of a cluster.
 struct PeerConfig {
   std::optional<HostPort> listen;  // defaults to this node's peer address in cluster.nodes
@@ -371,6 +376,7 @@ struct Config {
   TlsConfig tls;
   OauthConfig oauth;
   AuditConfig audit;
+  MirrorConfig mirror;
   PeerConfig peer;
   AdminConfig admin;
   HttpConfig http;

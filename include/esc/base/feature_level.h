@@ -62,6 +62,7 @@ inline constexpr std::array kFeatureLevelChanges = {
     FeatureLevelChange{FeatureLevel(4), "a node that copies a replica continues the copy after a restart"},
     FeatureLevelChange{FeatureLevel(4),
                        "the replicas of a Raft group can move between nodes (esctl cluster move)"},
+    FeatureLevelChange{FeatureLevel(4), "the cluster can mirror another cluster (esctl mirror)"},
 };
 
 }  // namespace esc

@@ -34,6 +34,7 @@ struct ClusterChange {
   std::vector<catalog::PartitionAssignment> removed;  // the topic's partitions, if it was deleted
   bool node_settings = false;
   bool users = false;
+  bool promoted = false;  // any topic may have been promoted
 };
 
 // Topic and partition counts, excluding the canary topic (used for health checks).
@@ -64,13 +65,17 @@ class ClusterView {
     catalog::CatalogChange change = catalog_.apply(index, command);
     if (change.nodes) take_nodes();
     if (change.replicas) place_replicas();
-    if (change.reassigned) refresh();
+    if (change.reassigned || change.promoted) refresh();
     remember_changes(change, index);
     // Changing a user does not change its ACLs, so they need not be indexed again.
     if (!change.users) changed_principals_.merge(change.principals);
     if (change.quotas) ++quotas_version_;
     if (change.topic.empty())
-      return {.topic = {}, .removed = {}, .node_settings = change.node_settings, .users = change.users};
+      return {.topic = {},
+              .removed = {},
+              .node_settings = change.node_settings,
+              .users = change.users,
+              .promoted = change.promoted};
     ++topics_version_;
     if (change.removed) {
       views_.erase(change.topic);

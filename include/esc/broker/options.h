@@ -31,6 +31,7 @@ class HttpUsage;
 
 namespace esc::broker {
 
+class MirrorHost;
 class ProcessInspector;
 class TokenValidator;
 
@@ -130,6 +131,7 @@ struct BrokerOptions : catalog::NodeOptions {
   obs::HttpUsage* http_usage = nullptr;         // null if this core does not report the HTTP limits
   flight::CoreRecorder* recorder = nullptr;     // optional
   const ProcessInspector* inspector = nullptr;  // null in the simulator
+  MirrorHost* mirrors = nullptr;                // optional
   std::uint64_t request_pool_bytes = 16 * kMiB;
   std::uint64_t response_pool_bytes = 16 * kMiB;
   std::uint32_t receive_buffers = 64;

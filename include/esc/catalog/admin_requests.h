@@ -14,6 +14,7 @@
 #include "esc/base/ids.h"
 #include "esc/catalog/catalog.h"
 #include "esc/catalog/topic_settings.h"
+#include "esc/wire/api/alter_mirror.h"
 #include "esc/wire/error_code.h"
 
 namespace esc::catalog {
@@ -173,6 +174,35 @@ struct EndSession {
   static void describe(auto& fields, auto& self) { fields(self.user, self.session); }
 };
 
+// wire::AlterMirrorRequest describes the fields. Needs feature level 4.
+struct ChangeMirror {
+  static constexpr bool kRepeatable = true;
+  wire::MirrorAction action{};
+  Mirror mirror{};
+  bool open = false;
+  Promotion promotion{};
+  TopicId topic{};
+  bool operator==(const ChangeMirror&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.action, self.mirror, self.open, self.promotion, self.topic);
+  }
+};
+
+// Creates the copy of a source's topic. If the copy exists, adds its missing partitions or, if none are
+// missing, replaces its settings.
+struct CopyTopic {
+  static constexpr bool kRepeatable = true;
+  std::string mirror{};
+  std::string topic{};
+  TopicId source_id{};
+  std::int32_t partitions = 0;
+  TopicOverrides settings{};  // the effective values
+  bool operator==(const CopyTopic&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.mirror, self.topic, self.source_id, self.partitions, self.settings);
+  }
+};
+
 // The result of an admin request.
 struct AdminOutcome {
   wire::ErrorCode code = wire::ErrorCode::none;
@@ -190,7 +220,7 @@ struct AdminOutcome {
 struct CatalogRequest {
   using Asked = std::variant<CreateTopic, DeleteTopic, AddPartitions, ConfigureTopic, ConfigureOwner,
                              ChooseLeader, RaiseRaftGroupCount, ChangeUser, RemoveUser, ChangeAcls,
-                             ChangeQuota, EndSession, MoveReplicas, SplitRaftGroup>;
+                             ChangeQuota, EndSession, MoveReplicas, SplitRaftGroup, ChangeMirror, CopyTopic>;
   Asked asked{};
   AdminOutcome outcome{};
   bool settled = false;  // the outcome is final, so the request must not be forwarded again

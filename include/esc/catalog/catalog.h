@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "esc/base/byte_codec.h"
 #include "esc/base/result.h"
 #include "esc/catalog/command.h"
 #include "esc/catalog/layout.h"
@@ -33,6 +34,7 @@ struct CatalogChange {
   bool node_settings = false;
   bool replicas = false;    // a placement or a leader preference
   bool reassigned = false;  // partitions of any topic have changed their Raft group
+  bool promoted = false;    // any topic may have been promoted
   bool users = false;
   std::set<std::string, std::less<>> principals{};  // principals whose ACLs or user account changed
   bool quotas = false;
@@ -99,6 +101,10 @@ class Catalog {
   // Client quotas. Each limit applies per node.
   using Quotas = std::map<QuotaEntity, QuotaValues>;
   [[nodiscard]] const Quotas& quotas() const { return quotas_; }
+  [[nodiscard]] const std::map<std::string, Mirror, std::less<>>& mirrors() const { return mirrors_; }
+  // Returns null if the mirror does not exist.
+  [[nodiscard]] const Mirror* find_mirror(std::string_view name) const;
+  [[nodiscard]] const Mirror* find_mirror(Index id) const;
   // Returns an exclusive upper bound on the ids of the Raft groups that contain partitions.
   [[nodiscard]] RaftGroupId groups_used() const { return groups_used_; }
   [[nodiscard]] const GroupContents& contents(RaftGroupId group) const;
@@ -127,6 +133,13 @@ class Catalog {
   CatalogChange apply_change(command::BeginSplit command);
   CatalogChange apply_change(const command::FinishSplit& command);
   CatalogChange apply_change(command::SetDraining command);
+  CatalogChange apply_change(command::SetMirror command);
+  CatalogChange apply_change(const command::DeleteMirror& command);
+  CatalogChange apply_change(command::CreateCopy command);
+  CatalogChange apply_change(const command::Promote& command);
+  // Returns the origins of the topics that mirrors have created.
+  [[nodiscard]] std::vector<std::pair<TopicId, TopicSource>> topic_sources() const;
+  void load_level_4(ByteReader& reader);
   // Returns the topic, or null if it was deleted.
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
@@ -148,6 +161,7 @@ class Catalog {
   Acls acls_;
   std::size_t acl_count_ = 0;
   Quotas quotas_;
+  std::map<std::string, Mirror, std::less<>> mirrors_;
   RaftGroupId groups_used_;
   std::map<RaftGroupId, GroupContents> contents_;
   Index applied_;

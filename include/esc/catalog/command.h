@@ -19,6 +19,7 @@
 #include "esc/base/placement.h"
 #include "esc/base/topic_id.h"
 #include "esc/base/units.h"
+#include "esc/catalog/mirror.h"
 
 namespace esc::catalog {
 
@@ -35,6 +36,7 @@ struct Topic {
   std::string name{};
   std::vector<PartitionAssignment> partitions{};  // by partition index
   Settings overrides{};                           // configuration that differs from the defaults
+  TopicSource source{};  // describe() omits this field, which feature level 4 has added
   static void describe(auto& fields, auto& self) {
     fields(self.id, self.name, self.partitions, self.overrides);
   }
@@ -276,6 +278,37 @@ struct SetDraining {
   static void describe(auto& fields, auto& self) { fields(self.nodes); }
 };
 
+// Creates a mirror if its id is 0, and otherwise replaces it. This and the following commands require feature
+// level 4.
+struct SetMirror {
+  Mirror mirror;
+
+  static void describe(auto& fields, auto& self) { fields(self.mirror); }
+};
+
+struct DeleteMirror {
+  std::string name;
+
+  static void describe(auto& fields, auto& self) { fields(self.name); }
+};
+
+// Creates a topic that follows its source.
+struct CreateCopy {
+  Topic topic;
+
+  static void describe(auto& fields, auto& self) {
+    fields(self.topic, self.topic.source.mirror, self.topic.source.id);
+  }
+};
+
+// Promotes the mirror's matching topics, and adds the patterns to its exclusions.
+struct Promote {
+  std::string mirror;
+  Promotion promotion;
+
+  static void describe(auto& fields, auto& self) { fields(self.mirror, self.promotion); }
+};
+
 }  // namespace command
 
 // The first byte of an encoded command is the 1-based position of its type in this list. New commands must
@@ -285,7 +318,8 @@ using CatalogCommand =
                  command::SetNodes, command::SetLeaderPreference, command::SetSettings,
                  command::SetRaftGroupCount, command::SetUser, command::DeleteUser, command::ChangeAcls,
                  command::SetQuota, command::SetUserOfLevel4, command::SetLogouts, command::BeginMove,
-                 command::SettleMembers, command::BeginSplit, command::FinishSplit, command::SetDraining>;
+                 command::SettleMembers, command::BeginSplit, command::FinishSplit, command::SetDraining,
+                 command::SetMirror, command::DeleteMirror, command::CreateCopy, command::Promote>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.

@@ -98,6 +98,10 @@ class Coordinator {
   // even if the request succeeds.
   void forget_offsets(Token token, std::string_view group, const std::vector<OffsetName>& offsets,
                       std::vector<wire::ErrorCode>& codes);
+  // Sets and deletes offsets for a mirror, as in encode_copy(). Responds with DUPLICATE_RESOURCE (92) if the
+  // group exists and the mirror does not own it, and with FENCED_LEADER_EPOCH (74) after a later round.
+  void copy_offsets(Token token, std::string_view group, const CopyMark& mark,
+                    const std::vector<OffsetToCommit>& offsets);
   // Proposes to delete the group's offsets for a deleted topic. There is no response.
   void forget_topic(std::string_view group, std::string_view topic);
 
@@ -127,6 +131,8 @@ class Coordinator {
 
   // Returns an error unless this replica is the leader and the group id is not empty.
   [[nodiscard]] wire::ErrorCode check_request(std::string_view group) const;
+  // Also returns POLICY_VIOLATION (44) if the group follows a mirror.
+  [[nodiscard]] wire::ErrorCode check_change(std::string_view group) const;
 
   std::unique_ptr<Parts> parts_;
   bool leading_ = false;

@@ -12,6 +12,8 @@
 //   forget     deletes some offsets of a consumer group
 //   remove     deletes a consumer group
 //   expire     deletes offsets and consumer groups that have been unused since a given time
+//   copy       sets and deletes offsets for a mirror, unless a client or a later round has changed the group
+//   release    ends a mirror's ownership of a consumer group
 //
 // Threading: one core per instance. Errors: apply() returns false for a command that it cannot decode.
 // Commands are validated before they are proposed, so such a command must come from a later release.
@@ -83,6 +85,16 @@ struct TopicOffsets {
   std::map<std::int32_t, CommittedOffset> partitions;
 };
 
+// Identifies the mirror that owns a consumer group, and its last round (docs/decisions/0071-mirrors.md).
+struct CopyMark {
+  std::uint64_t mirror = 0;  // 0 if no mirror has created the group, or a client has changed it since
+  std::uint64_t round = 0;
+
+  [[nodiscard]] bool accepts(const CopyMark& next) const {
+    return next.mirror == mirror && next.round >= round;
+  }
+};
+
 struct StoredGroup {
   std::int32_t generation = 0;  // the group epoch in a KIP-848 group
   std::string protocol_type;    // empty if the group has only been used to store offsets
@@ -94,6 +106,7 @@ struct StoredGroup {
   std::uint64_t known_at = 0;       // version of the catalog on which the assignment is based
   std::int64_t empty_since_ms = 0;  // log time; meaningful only while the group has no members
   std::map<std::string, TopicOffsets, std::less<>> topics;
+  CopyMark copy;  // offsets do not expire while a mirror owns the group
   [[nodiscard]] bool empty() const { return members.empty() && consumers.empty(); }
 };
 
@@ -142,6 +155,11 @@ void encode_remove(std::string_view group, std::vector<std::byte>& out);
 // Encodes an expire command. The command deletes each offset that was last committed at or before `until_ms`,
 // provided that its consumer group has had no members since `until_ms`.
 void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out);
+
+// Encodes a copy command. An offset of -1 is deleted.
+void encode_copy(std::string_view group, const CopyMark& mark, const std::vector<OffsetToCommit>& offsets,
+                 std::vector<std::byte>& out);
+void encode_release(std::string_view group, std::vector<std::byte>& out);
 
 // Returns true if apply() accepts the command.
 [[nodiscard]] bool valid_command(ByteView command);
@@ -203,6 +221,9 @@ class State {
   void advance(Index index, WallMs timestamp);
   void commit(Decoded& command, Index index, std::int64_t now_ms);
   void forget(Decoded& command);
+  void copy(Decoded& command, Index index, std::int64_t now_ms);
+  // Removes the mark of a copied group, and restarts the retention of its offsets.
+  void release(std::string_view name, std::int64_t now_ms);
   void expire(std::int64_t until_ms);
   // Sets every stored timestamp that is later than `now_ms` to `now_ms`. Such timestamps come from a clock
   // that was ahead and has been corrected.

@@ -60,6 +60,10 @@ class Topics {
   virtual void each(const std::function<void(const TopicInfo&)>&) const {}
   // Returns true if the client may describe the topic. The result changes only when version() changes.
   [[nodiscard]] virtual bool shows(const Viewer&, std::string_view) const { return true; }
+  // Returns false if the mirror with this id has promoted the consumer group, or has been deleted.
+  [[nodiscard]] virtual bool still_mirrors(std::uint64_t /*mirror*/, std::string_view /*group*/) const {
+    return true;
+  }
 };
 inline const Topics kNoTopics;
 

@@ -42,15 +42,16 @@ enum class EntryKind : std::uint8_t {
   branch = 13,            // begins or ends a transaction's writes in this Raft group
   transactional_id = 14,  // a transaction coordinator command
   split = 15,             // passes partitions to a new Raft group
+  mirror_mark = 16,       // replaces the mirror state of a partition
 };
-inline constexpr std::uint8_t kEntryKindMax = 15;
+inline constexpr std::uint8_t kEntryKindMax = 16;
 
 // Returns the feature level that introduced `kind`, or a level above kFeatureLevelMax for an unknown kind.
 [[nodiscard]] constexpr FeatureLevel since(EntryKind kind) {
   if (kind <= EntryKind::sequence) return kFeatureLevelFirst;
   if (kind == EntryKind::level) return FeatureLevel(2);
   if (kind <= EntryKind::transactional_id) return FeatureLevel(3);
-  return kind == EntryKind::split ? FeatureLevel(4) : kFeatureLevelMax.next();
+  return kind <= EntryKind::mirror_mark ? FeatureLevel(4) : kFeatureLevelMax.next();
 }
 
 // This bit of EntryHeader::flags means that the body has a block of event ids after the record batch. An

@@ -26,6 +26,7 @@
 #include "esc/dedup/pending.h"
 #include "esc/dedup/window.h"
 #include "esc/replica/frame_ring.h"
+#include "esc/replica/mirror_mark.h"
 #include "esc/replica/partition_transactions.h"
 #include "esc/store/partition_log.h"
 
@@ -112,6 +113,7 @@ struct PartitionDerivedState {
   std::vector<EpochStart> epochs;     // leader epochs of the committed records, ascending
   Index through{0};                   // the last Raft index that this state reflects
   PartitionTransactions transactions;
+  std::unique_ptr<MirrorMark> mirror_mark;  // null unless a mirror has created the partition
 
   [[nodiscard]] PartitionIds& event_ids() {
     if (ids == nullptr) ids = std::make_unique<PartitionIds>();
@@ -124,6 +126,12 @@ struct PartitionTailCache {
   std::uint64_t oldest = kNoEntry;
   std::uint64_t newest = kNoEntry;
   [[nodiscard]] bool empty() const { return oldest == kNoEntry; }
+};
+
+// The last mark that this node has appended as the leader of `term`.
+struct ProposedMark {
+  Term term;
+  MirrorMark mark;
 };
 
 class Partition;
@@ -192,6 +200,8 @@ class Partition {
   // epoch ends where the next one begins, or at the high watermark if no later epoch has committed records.
   // `current` is the current leader epoch.
   [[nodiscard]] EpochEnd end_of_epoch(std::int32_t epoch, std::int32_t current) const;
+  // Returns the mark at the end of the Raft log, on the leader of `term`. It may be uncommitted.
+  [[nodiscard]] const MirrorMark& mirror_mark(Term term) const;
   void add_waiter(FetchWaiter& waiter) { waiters_.push_back(waiter); }
 
   // --- mutators for the components of the Raft group ---
@@ -210,6 +220,9 @@ class Partition {
       if (code != Errc::ok) waiter.unlink();
       waiter.notify(waiter, whom == Readers::all || whom == waiter.kind ? bytes : 0, code);
     });
+  }
+  void set_proposed_mark(ProposedMark proposed) {
+    proposed_mark_ = std::make_unique<ProposedMark>(std::move(proposed));
   }
   void mark_deleted() { deleted_ = true; }
   void set_leaving(bool leaving) { leaving_ = leaving; }
@@ -243,6 +256,7 @@ class Partition {
   bool deleted_ = false;
   bool leaving_ = false;
   PartitionDerivedState memory_;
+  std::unique_ptr<ProposedMark> proposed_mark_;
   IntrusiveList<FetchWaiter> waiters_;
   PartitionTailCache tail_;
   SegmentBacklog backlog_{*this};

@@ -141,6 +141,17 @@ class RaftGroup final {
   // retry after do_work().
   [[nodiscard]] std::expected<std::int64_t, Errc> take_producer_id();
 
+  // --- mirrors (leader only; docs/decisions/0071-mirrors.md) ---
+  // These functions return the index to wait for, which is the commit index if they have appended nothing.
+
+  // Brings the partition's mark up to `wanted` unless it is newer, and fills the gap of a promotion.
+  [[nodiscard]] std::expected<Index, Errc> propose_mirror_state(PartitionId id, const MirrorState& wanted);
+  // Makes as much of the change as the ring has room for. Fails with stale_epoch if the partition does not
+  // follow, and with out_of_order if it has diverged or its log ends differently.
+  [[nodiscard]] std::expected<Index, Errc> append_copy(Partition& partition, const CopyChange& change);
+  // Raises the producer ids to a random value, once, so that they differ from those of other clusters.
+  [[nodiscard]] std::expected<Index, Errc> skip_foreign_producer_ids();
+
   // --- members -----------------------------------------------------------------------------------
 
   // Takes over an incoming peer connection whose Hello has been read.

@@ -84,7 +84,13 @@ namespace esc::wire {
   api(describe_refusals,             "DescribeRefusals",            20008, 0,  0,              0, 0) \
   api(describe_clients,              "DescribeClients",             20009, 0,  0,              0, 0) \
   api(move_replicas,                 "MoveReplicas",                20010, 0,  0,              0, 0) \
-  api(split_raft_group,              "SplitRaftGroup",              20011, 0,  0,              0, 0)
+  api(split_raft_group,              "SplitRaftGroup",              20011, 0,  0,              0, 0) \
+  api(alter_mirror,                  "AlterMirror",                 20012, 0,  0,              0, 0) \
+  api(describe_mirrors,              "DescribeMirrors",             20013, 0,  0,              0, 0) \
+  api(mirror_progress,               "MirrorProgress",              20014, 0,  0,              0, 0) \
+  api(copy_topics,                   "CopyTopics",                  20015, 0,  0,              0, 0) \
+  api(copy_records,                  "CopyRecords",                 20016, 0,  0,              0, 0) \
+  api(copy_offsets,                  "CopyOffsets",                 20017, 0,  0,              0, 0)
 // clang-format on
 
 #define ESC_API_KEY(name, text, key, ...) name = key,

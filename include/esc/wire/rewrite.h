@@ -48,6 +48,8 @@ struct BatchRewrite {
 // Extends the batch's offset range to `last_offset` without adding records. The range must not shrink.
 void stretch_batch(ByteSpan batch, std::int64_t last_offset);
 void clear_transactional(ByteSpan batch);
+// Removes the producer, the transactional flag and the delete horizon. The records do not change.
+void clear_origin(ByteSpan batch);
 // Writes an empty batch to `out`. Its offset range runs from `base_offset` to the last offset of `batch`. The
 // leader epoch and the timestamps are copied from `batch`.
 void write_empty_batch(std::span<std::byte, kBatchHeaderBytes> out, BatchView batch,

@@ -83,6 +83,23 @@ std::string audit_text(const std::vector<catalog::ChangeQuota::Change>& changes)
   return text;
 }
 
+std::string audit_text(const catalog::ChangeMirror& change) {
+  using Action = wire::MirrorAction;
+  std::string text;
+  switch (change.action) {
+    case Action::create: return "create from " + change.mirror.source;
+    case Action::start: return "start with cluster " + change.mirror.cluster_id;
+    case Action::pause: return "pause";
+    case Action::resume: return "resume";
+    case Action::resync: return "resync";
+    case Action::remove: return "delete";
+    case Action::promote: text = "promote gap " + std::to_string(change.promotion.gap);
+  }
+  for (const std::string& pattern : change.promotion.topics) text += " topic " + pattern;
+  for (const std::string& pattern : change.promotion.groups) text += " group " + pattern;
+  return text;
+}
+
 // --- admin requests --------------------------------------------------------------------------------
 
 class AdminAuditWriter {
@@ -123,6 +140,12 @@ class AdminAuditWriter {
   void operator()(const catalog::SplitRaftGroup& admin_request) const {
     note("split_raft_group", std::to_string(admin_request.parent.value()),
          std::to_string(admin_request.child.value()));
+  }
+  void operator()(const catalog::ChangeMirror& admin_request) const {
+    note("change_mirror", admin_request.mirror.name, audit_text(admin_request));
+  }
+  void operator()(const catalog::CopyTopic& admin_request) const {
+    note("copy_topic", admin_request.topic, "mirror " + admin_request.mirror);
   }
   void operator()(const catalog::ChangeUser& admin_request) const {
     note("change_user", admin_request.name, audit_text(admin_request));

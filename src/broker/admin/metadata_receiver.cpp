@@ -34,7 +34,7 @@ void MetadataReceiver::receive(MetadataCall& call) {
   } else {
     ClusterChange applied = context_.cluster().apply(change.index, change.bytes);
     if (context_.options().injected_bug == InjectedBug::old_acls_stay) context_.cluster().keep_old_acls();
-    if (applied.node_settings && adopt_settings()) notify_all_partitions();
+    if ((applied.node_settings && adopt_settings()) || applied.promoted) notify_all_partitions();
     if (applied.users) clients_.users_changed();
     if (const TopicView* view = context_.cluster().find(applied.topic)) notify_partitions(*view);
     budgets_.update(applied.topic);
@@ -54,7 +54,7 @@ bool MetadataReceiver::adopt_settings() {
 void MetadataReceiver::on_partition(replica::Partition& partition) {
   if (partition.deleted()) return;
   if (const TopicView* view = context_.cluster().find(partition.identity().topic_id)) {
-    apply_to(view->settings, partition);
+    apply_to(*view, partition);
   }
 }
 
@@ -76,8 +76,7 @@ std::uint32_t MetadataReceiver::do_work() {
 void MetadataReceiver::notify_partitions(const TopicView& view) {
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     for (const catalog::PartitionAssignment& assignment : view.topic->partitions) {
-      if (replica::Partition* const partition = group->find(assignment.id))
-        apply_to(view.settings, *partition);
+      if (replica::Partition* const partition = group->find(assignment.id)) apply_to(view, *partition);
     }
   }
 }

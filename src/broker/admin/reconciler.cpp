@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "../core/request_fields.h"
 #include "../core/settings.h"
 #include "esc/base/assert.h"
+#include "esc/broker/mirror_host.h"
 
 namespace esc::broker {
 
@@ -28,6 +30,7 @@ std::uint32_t Reconciler::do_work() {
     if (state.term != term) {
       state = RaftGroupState{};
       state.term = term;
+      wake_mirrors();
     }
     if (term == Term(0)) continue;
     if (state.done != version_) work += advance(*group, state);
@@ -36,6 +39,11 @@ std::uint32_t Reconciler::do_work() {
   }
   if (!changes_.empty()) drop_old_changes();
   return work;
+}
+
+void Reconciler::wake_mirrors() const {
+  MirrorHost* const host = context_.options().mirrors;
+  if (host != nullptr && !context_.cluster().catalog().mirrors().empty()) host->wake();
 }
 
 void Reconciler::drop_old_changes() {
@@ -56,11 +64,12 @@ std::uint32_t Reconciler::advance(replica::RaftGroup& group, RaftGroupState& sta
     const Work& next = state.work[state.cursor];
     const auto index = propose(group, next);
     if (!index) return work;  // no room or no longer the leader; handled in the next iteration
-    state.last = *index;
+    state.last = std::max(state.last, *index);
     ++work;
   }
   if (group.commit_index() < state.last) return work;
-  state.done = state.planned;
+  if (!std::exchange(state.creates_copies, false)) state.done = state.planned;
+  wake_mirrors();
   state.planned = 0;
   state.work.clear();
   state.cursor = 0;
@@ -72,6 +81,8 @@ std::expected<Index, Errc> Reconciler::propose(replica::RaftGroup& group, const 
     case Work::Kind::create: return group.create_partition(work.identity);
     case Work::Kind::remove: return group.delete_partition(work.identity.id);
     case Work::Kind::roll: return group.propose_rolling(work.identity.id, work.identity.rolling());
+    case Work::Kind::mirror: return group.propose_mirror_state(work.identity.id, work.mirror_state);
+    case Work::Kind::producer_ids: return group.skip_foreign_producer_ids();
   }
   ESC_UNREACHABLE("kind of work");
 }
@@ -83,6 +94,8 @@ void Reconciler::plan(replica::RaftGroup& group, RaftGroupState& state) const {
   const bool ahead = group.partition_max() >= context_.cluster().catalog().next_partition_id();
   const bool caught_up = state.ahead && !ahead;
   state.ahead = ahead;
+  if (!context_.cluster().catalog().mirrors().empty())
+    state.work.emplace_back().kind = Work::Kind::producer_ids;
   if (state.done == 0 || state.done < whole_ || caught_up) {
     plan_all(group, state);
   } else {
@@ -125,11 +138,14 @@ void Reconciler::plan_changes(replica::RaftGroup& group, RaftGroupState& state) 
 void Reconciler::plan_topic(replica::RaftGroup& group, const TopicView& view, RaftGroupState& state) {
   const catalog::Topic& topic = *view.topic;
   const replica::RollRules rules = roll_rules(view.settings);
+  const replica::MirrorState mirror_state = mirror_state_of(topic);
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     const catalog::PartitionAssignment& assignment = topic.partitions[i];
     replica::Partition* const partition = group.find(assignment.id);
     if (partition == nullptr && assignment.group != group.id()) continue;
-    if (partition != nullptr) apply_to(view.settings, *partition);
+    if (partition != nullptr) apply_to(view, *partition);
+    if (partition != nullptr && !has_mirror_state(group, *partition, mirror_state))
+      state.work.push_back({Work::Kind::mirror, {.id = assignment.id}, mirror_state});
     if (partition != nullptr ? partition->identity().rolling() == rules
                              : assignment.id <= group.partition_max())
       continue;
@@ -140,6 +156,7 @@ void Reconciler::plan_topic(replica::RaftGroup& group, const TopicView& view, Ra
                      .topic = topic.name,
                      .index = static_cast<std::int32_t>(i)};
     work.identity.set_rolling(rules);
+    if (partition == nullptr && mirror_state.since != Index(0)) state.creates_copies = true;
   }
 }
 

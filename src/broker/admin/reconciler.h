@@ -1,6 +1,6 @@
 // Keeps the partitions of each Raft group consistent with the topics in the cluster view. It proposes
-// partition creations, deletions and segment roll settings to the log of that Raft group. Only the leader
-// acts, but every node has the view, so a new leader continues where the previous one stopped.
+// partition creations, deletions, segment roll settings and mirror marks to the log of that Raft group. Only
+// the leader acts, but every node has the view, so a new leader continues where the previous one stopped.
 //
 // The view may be older than the one that a previous leader used. This is safe because partition ids only
 // increase and are never reused:
@@ -33,8 +33,14 @@ class Reconciler {
 
   // Notifies the reconciler that the cluster view has changed. Without an argument, any topic may have
   // changed. With an argument, only the topic in `change` has. Each call increments version().
-  void cluster_changed() { whole_ = ++version_; }
-  void cluster_changed(ClusterChange change) { changes_.push_back({++version_, std::move(change)}); }
+  void cluster_changed() {
+    whole_ = ++version_;
+    wake_mirrors();
+  }
+  void cluster_changed(ClusterChange change) {
+    changes_.push_back({++version_, std::move(change)});
+    wake_mirrors();
+  }
   [[nodiscard]] std::uint64_t version() const { return version_; }
   // Returns true if all Raft groups that this core leads have committed the changes up to `version`.
   [[nodiscard]] bool settled(std::uint64_t version) const;
@@ -42,9 +48,10 @@ class Reconciler {
 
  private:
   struct Work {
-    enum class Kind : std::uint8_t { create, remove, roll };
+    enum class Kind : std::uint8_t { create, remove, roll, mirror, producer_ids };
     Kind kind = Kind::remove;
     replica::PartitionIdentity identity;  // a deletion uses only the id
+    replica::MirrorState mirror_state;
   };
   struct RaftGroupState {
     Term term;               // the term in which this node leads; 0 if it is not the leader
@@ -57,6 +64,7 @@ class Reconciler {
     Index last;  // the index of the latest proposal
     // True if the Raft group has, or once had, a partition whose id the cluster view has not yet allocated.
     bool ahead = false;
+    bool creates_copies = false;  // `work` creates partitions that need a mirror mark afterward
   };
   [[nodiscard]] static std::expected<Index, Errc> propose(replica::RaftGroup& group, const Work& work);
   void plan(replica::RaftGroup& group, RaftGroupState& state) const;
@@ -66,6 +74,7 @@ class Reconciler {
   void plan_removal(PartitionId id, RaftGroupState& state) const;
   static void sort_by_id(RaftGroupState& state);
   void drop_old_changes();
+  void wake_mirrors() const;
   [[nodiscard]] std::uint32_t advance(replica::RaftGroup& group, RaftGroupState& state) const;
 
   CoreContext& context_;

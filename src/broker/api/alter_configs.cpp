@@ -139,13 +139,6 @@ void Draft::add(Operation operation, std::string_view name, wire::NullableString
       {.operation = operation, .key = std::string(key), .value = std::string(with_value ? *value : "")});
 }
 
-// Returns false for the nodes' own HTTP services, which authenticate as administrators on behalf of any
-// caller.
-bool is_person(const ClientIdentity& client) {
-  const std::string_view user = std::string_view(client.principal).substr(auth::kPrincipalPrefix.size());
-  return !user.starts_with(auth::kNodeUserPrefix) || client.principal == kSocketPrincipal;
-}
-
 Draft add_admin_request(CoreContext& context, AdminCall& call, Named& named, std::int8_t type,
                         std::string_view name) {
   const Request& request = *call.request;
@@ -176,7 +169,7 @@ Draft add_admin_request(CoreContext& context, AdminCall& call, Named& named, std
         "then run esctl cluster upgrade --finalize. Until then, use the configuration file");
   }
   return {admin_request, std::get<catalog::ConfigureOwner>(admin_request.asked).wanted, context, request,
-          request.client().administrator && is_person(request.client())};
+          request.client().administrator && !request.client().is_node()};
 }
 
 }  // namespace

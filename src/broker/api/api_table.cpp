@@ -10,12 +10,14 @@
 #include "esc/wire/api/describe_client_quotas.h"
 #include "esc/wire/api/describe_clients.h"
 #include "esc/wire/api/describe_log_dirs.h"
+#include "esc/wire/api/describe_mirrors.h"
 #include "esc/wire/api/describe_nodes.h"
 #include "esc/wire/api/describe_quorum.h"
 #include "esc/wire/api/describe_refusals.h"
 #include "esc/wire/api/describe_users.h"
 #include "esc/wire/api/list_config_resources.h"
 #include "esc/wire/api/list_partition_reassignments.h"
+#include "esc/wire/api/mirror_progress.h"
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/api/raise_groups.h"
@@ -128,6 +130,13 @@ constexpr std::array<ApiRules, wire::kApis.size()> kApiRules = {
     ESC_API(move_replicas, on_cluster<wire::MoveReplicasResponse>(kMayAlter), .needs_current_catalog = false),
     ESC_API(split_raft_group, on_cluster<wire::SplitRaftGroupResponse>(kMayAlter),
             .needs_current_catalog = false),
+    ESC_API(alter_mirror, kAclInHandler),
+    ESC_API(describe_mirrors, on_cluster<wire::DescribeMirrorsResponse>(kMayDescribe)),
+    ESC_API(mirror_progress, on_cluster<wire::MirrorProgressResponse>(kMayDescribe),
+            .needs_current_catalog = false),
+    ESC_API(copy_topics, kAclInHandler),
+    ESC_API(copy_records, kAclInHandler),
+    ESC_API(copy_offsets, kAclInHandler),
 };
 
 #undef ESC_API

@@ -16,6 +16,7 @@ using DeletePart = Part<DeleteItem>;
 struct DeleteItem : PartitionItem, replica::CommitWaiter {
   Offset start;
   bool deletes = false;  // the topic's cleanup.policy has `delete`
+  replica::MirrorState mirror_state;
   DeletePart* call = nullptr;
   wire::DeleteRecordsResponse::Partition* answer = nullptr;
   DeleteItem* next = nullptr;
@@ -41,6 +42,7 @@ void handle_delete_records(Broker& broker, Request& request) {
       [](const Asked& partition, DeleteItem& item, const TopicView* topic) {
         item.start = Offset(partition.offset);
         item.deletes = topic != nullptr && topic->settings.cleanup_delete;
+        if (topic != nullptr) item.mirror_state = mirror_state_of(*topic->topic);
       });
   if (state == nullptr) return broker.request_manager().protocol_error(request, "no memory for the request");
   state->send<&visit_items<DeletePart, &visit>, &finish_delete>(broker.context().router(), request);
@@ -61,6 +63,7 @@ void visit(DeletePart& call, DeleteItem& item) {
   replica::RaftGroup& group = *item.replica;
   const replica::Partition* partition = group.find(item.partition);
   item.code = check_reader(group, partition != nullptr, -1);
+  if (item.code == wire::ErrorCode::none) item.code = check_writer(group, *partition, item.mirror_state);
   if (item.code != wire::ErrorCode::none) return;
   if (!item.deletes) {  // deletion could remove the latest value of a key
     item.code = wire::ErrorCode::policy_violation;

@@ -115,6 +115,12 @@ struct Builder {
   }
 };
 
+// A topic that is created automatically would keep the mirror from copying the source's topic of that name.
+bool is_mirrored(const catalog::Catalog& catalog, std::string_view topic) {
+  return std::ranges::any_of(catalog.mirrors(),
+                             [&](const auto& named) { return named.second.topics.selects(topic); });
+}
+
 void respond_to_metadata(Broker& broker, Request& request, const wire::MetadataRequest& asked,
                          const AdminCall* created);
 bool wants_all(const wire::MetadataRequest& asked, std::int16_t version);
@@ -141,6 +147,7 @@ void handle_metadata(Broker& broker, Request& request) {
       continue;
     // The nodes create the audit topic themselves, with special settings.
     if (*name == kAuditTopic && broker.context().has_audit_topic()) continue;
+    if (is_mirrored(broker.context().cluster().catalog(), *name)) continue;
     // Skip silently here. look_up() reports the denial.
     if (!access.allows(auth::Operation::describe, auth::ResourceType::topic, *name)) continue;
     catalog::CatalogRequest& admin_request =

@@ -92,4 +92,28 @@ template <class Topics>
   return wire::ErrorCode::none;
 }
 
+[[nodiscard]] inline replica::MirrorState mirror_state_of(const catalog::Topic& topic) {
+  return {topic.source.since, topic.source.follows, topic.source.gap};
+}
+
+// Returns true if the leader has appended everything that `wanted` requires.
+[[nodiscard]] inline bool has_mirror_state(const replica::RaftGroup& group,
+                                           const replica::Partition& partition,
+                                           const replica::MirrorState& wanted) {
+  const replica::MirrorMark& mark = partition.mirror_mark(group.term());
+  return mark.since >= wanted.since && partition.next_offset() >= mark.writable_from;
+}
+
+// Checks whether a client may change the partition's records. Either `viewed` or the partition's mark may be
+// out of date, so the newer one decides.
+[[nodiscard]] inline wire::ErrorCode check_writer(const replica::RaftGroup& group,
+                                                  const replica::Partition& partition,
+                                                  const replica::MirrorState& viewed) {
+  const replica::MirrorMark& mark = partition.mirror_mark(group.term());
+  const bool follows = viewed.since > mark.since ? viewed.follows : mark.follows;
+  if (follows && group.leading()) return wire::ErrorCode::policy_violation;
+  return !follows && has_mirror_state(group, partition, viewed) ? wire::ErrorCode::none
+                                                                : wire::ErrorCode::not_leader_or_follower;
+}
+
 }  // namespace esc::broker

@@ -20,6 +20,11 @@ void apply_to(const catalog::TopicSettings& settings, replica::Partition& partit
   partition.set_compaction(rules);
 }
 
+void apply_to(const TopicView& view, replica::Partition& partition) {
+  apply_to(view.settings, partition);
+  if (view.topic->source.follows) partition.set_retention({});
+}
+
 replica::RollRules roll_rules(const catalog::TopicSettings& settings) {
   // Only sealed segments are compacted, so they must roll within max.compaction.lag.ms (KIP-354).
   const std::int64_t ms = settings.cleanup_compact

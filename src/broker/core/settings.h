@@ -1,6 +1,7 @@
 // Applies the settings in the catalog to the parts of a node that the module `catalog` does not know.
 #pragma once
 
+#include "esc/broker/cluster_view.h"
 #include "esc/broker/options.h"
 #include "esc/catalog/node_settings.h"
 #include "esc/replica/partition.h"
@@ -9,6 +10,8 @@ namespace esc::broker {
 
 // Passes the retention, timestamp and compaction settings to a partition.
 void apply_to(const catalog::TopicSettings& settings, replica::Partition& partition);
+// Also turns off retention while the topic follows a mirror.
+void apply_to(const TopicView& view, replica::Partition& partition);
 
 // Returns the size and age at which segments roll. These values are replicated through the partition's Raft
 // log, so that all replicas roll at the same offsets.

@@ -61,6 +61,11 @@ bool KnownTopics::shows(const coord::Viewer& viewer, std::string_view topic) con
   return true;
 }
 
+bool KnownTopics::still_mirrors(std::uint64_t mirror, std::string_view group) const {
+  const catalog::Mirror* const found = cluster_.catalog().find_mirror(Index(mirror));
+  return found != nullptr ? found->groups.selects(group) : version() < mirror;
+}
+
 GroupCoordinatorHost::GroupCoordinatorHost(CoreContext& context, const coord::Topics& topics)
     : CoordinatorHost(context, logfmt::EntryKind::coordinator, StateTable::consumer_groups,
                       coord::Coordinator(coordinator_options(context), topics)) {}

@@ -65,6 +65,7 @@ class KnownTopics final : public coord::Topics {
   [[nodiscard]] std::optional<coord::TopicInfo> find(const wire::Uuid& id) const override;
   void each(const std::function<void(const coord::TopicInfo&)>& visit) const override;
   [[nodiscard]] bool shows(const coord::Viewer& viewer, std::string_view topic) const override;
+  [[nodiscard]] bool still_mirrors(std::uint64_t mirror, std::string_view group) const override;
 
  private:
   CoreContext& context_;

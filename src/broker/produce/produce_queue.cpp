@@ -153,6 +153,12 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
     item.code = wire::ErrorCode::not_leader_or_follower;
     return true;
   }
+  if (const auto code = check_writer(group, *partition, item.mirror_state); code != wire::ErrorCode::none) {
+    item.code = code;
+    if (code == wire::ErrorCode::policy_violation)
+      item.reason = "the topic follows a mirror; write to the source cluster, or run esctl mirror promote";
+    return true;
+  }
   if (item.replicas_min > 1 && group.leading()) {
     const Nanos now = context.env().clock.now();
     if (count_replicas(group, [&](const auto& peer) { return peer.in_sync(now); }) < item.replicas_min) {

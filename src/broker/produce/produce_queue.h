@@ -71,6 +71,7 @@ struct ProduceItem : PartitionItem {
   // The Raft index of the latest user or ACL change that the node had applied when it authorized this write.
   // It is unset if the client's access depends on neither users nor ACLs.
   std::optional<Index> authorization_known;
+  replica::MirrorState mirror_state;
   std::uint32_t replicas_min = 1;  // replicas that must have the batch before it is acknowledged
   wire::ProduceResponse::Partition* answer = nullptr;
   ProduceItem* next = nullptr;  // next item for the same core

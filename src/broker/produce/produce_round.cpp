@@ -81,8 +81,11 @@ wire::ProduceBatchLimits produce_limits(CoreContext& context, const TopicView& v
 bool find_target(const ProduceTerms& terms, const TopicView* view, std::int32_t index, ProduceItem& item) {
   item.code = terms.rejected;
   item.authorization_known = terms.authorization_known;
-  if (item.code != wire::ErrorCode::none || locate(view, index, item))
-    return item.code == wire::ErrorCode::none;
+  if (item.code != wire::ErrorCode::none) return false;
+  if (locate(view, index, item)) {
+    item.mirror_state = mirror_state_of(*view->topic);
+    return true;
+  }
   if (view == nullptr && terms.version >= wire::kProduceTopicIdsSince)
     item.code = wire::ErrorCode::unknown_topic_id;
   return false;

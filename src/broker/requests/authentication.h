@@ -97,8 +97,6 @@ inline constexpr std::string_view kLogInFirst =
     "user name and a password in the client";
 inline constexpr std::string_view kLogInAgain =
     "the client's token or old password has expired, and the client has not authenticated again";
-// The principal of admin socket clients. No user can have this name (see auth::kNodeUserPrefix).
-inline constexpr std::string_view kSocketPrincipal = "User:__node-socket";
 
 // --- one core -----------------------------------------------------------------------------------------
 

@@ -11,6 +11,7 @@
 #include "esc/base/text.h"
 #include "esc/catalog/user_change.h"
 #include "esc/flight/core_recorder.h"
+#include "esc/wire/api/copy_records.h"
 
 namespace esc::broker {
 namespace {
@@ -19,7 +20,7 @@ namespace {
 constexpr std::size_t kPartialBytesFirst = 64 * 1024;
 constexpr std::size_t kPartialBytesLeast = 1024;
 // A Produce request larger than this, or than tuning.limits.request_bytes_max, is streamed. All other
-// requests must fit in request_bytes_max.
+// requests, except a node's CopyRecords, must fit in request_bytes_max.
 constexpr std::uint32_t kWholeBytesMax = 1024 * 1024;
 constexpr std::uint32_t kStreamedBytesMax = 256 * 1024 * 1024;
 constexpr Nanos kLastWords = 100 * kMillisecond;  // time for the client to read the last response
@@ -287,7 +288,7 @@ ByteView Connection::consume(ByteView bytes, io::ReceiveLoan loan) {
 // false if more bytes are needed or the connection is closing.
 bool Connection::begin_frame(ByteView& bytes) {
   if (login_.ends_at != 0 && context_.env().clock.now() >= login_.ends_at) login_.missing = true;
-  const std::uint32_t bytes_max = context_.options().request_bytes_max;
+  std::uint32_t bytes_max = context_.options().request_bytes_max;
   const auto is_long = [this, whole_max = std::min(kWholeBytesMax, bytes_max)] {
     const auto size = load_be<std::uint32_t>(prefix_.data());
     return prefix_bytes_ >= wire::kSizePrefixBytes && size > whole_max && size <= kStreamedBytesMax;
@@ -297,8 +298,13 @@ bool Connection::begin_frame(ByteView& bytes) {
     prefix_[prefix_bytes_++] = bytes.front();
     bytes = bytes.subspan(1);
   }
-  streamed_ = is_long() && load_be<std::int16_t>(prefix_.data() + wire::kSizePrefixBytes) ==
-                               static_cast<std::int16_t>(wire::ApiKey::produce);
+  const auto is_long_request_of = [&](wire::ApiKey api) {
+    return is_long() &&
+           load_be<std::int16_t>(prefix_.data() + wire::kSizePrefixBytes) == std::to_underlying(api);
+  };
+  streamed_ = is_long_request_of(wire::ApiKey::produce);
+  if (is_long_request_of(wire::ApiKey::copy_records) && client_.is_node())
+    bytes_max = wire::kCopyRecordsBytesMax;
   const auto size = wire::frame_size(ByteView(prefix_).first(wire::kSizePrefixBytes),
                                      streamed_ ? kStreamedBytesMax : bytes_max,
                                      login_.bare_tokens ? 1 : wire::kRequestBytesMin);

@@ -16,7 +16,8 @@ enum class Section : std::uint8_t {
   duplicates = 2,
   epochs = 3,
   transactions = 4,
-  aborted = 5
+  aborted = 5,
+  mirror_mark = 6
 };
 
 // Writes a length-prefixed section. `body()` must append the contents to `out`.

@@ -85,6 +85,14 @@ void DerivedState::remember_sequence(const EntryRecord& record) {
   producers_.commit(*batch);
 }
 
+void DerivedState::remember_mark(const EntryRecord& record) {
+  Partition* const partition = partitions_.find(record.partition_id);
+  if (partition == nullptr || record.index <= partition->memory().through) return;
+  context_.memory_changes(*partition);
+  partition->memory().mirror_mark = decode_mark(ByteView(record.body, record.body_bytes));
+  ESC_ASSERT_MSG(partition->memory().mirror_mark != nullptr, "a committed mirror mark cannot be decoded");
+}
+
 void DerivedState::lose_leadership() {
   if (!context_.is_injected(InjectedBug::producers_kept_at_step_down)) producers_.lose_leadership();
   ids_.lose_leadership();
@@ -124,6 +132,8 @@ void DerivedState::save_sections(Partition& partition, CheckpointPartition& out,
       writer.number(std::uint32_t{0});
     });
   }
+  if (memory.mirror_mark != nullptr)
+    write_section(out.memory, Section::mirror_mark, [&] { write_fields(writer, *memory.mirror_mark); });
   if (!memory.epochs.empty()) {
     write_section(out.memory, Section::epochs, [&] {
       writer.number(static_cast<std::uint32_t>(memory.epochs.size()));
@@ -157,6 +167,7 @@ Status DerivedState::load(Partition& partition, const CheckpointPartition& recor
   memory.epochs.clear();
   memory.ids.reset();
   memory.transactions = {};
+  memory.mirror_mark.reset();
   ByteReader reader(record.memory);
   while (!reader.at_end()) {
     const auto kind = static_cast<Section>(reader.number<std::uint8_t>());
@@ -181,6 +192,10 @@ Status DerivedState::load(Partition& partition, const CheckpointPartition& recor
       }
       case Section::aborted:
         if (!add_aborted(body, memory.transactions)) return damaged("list of aborted transactions");
+        break;
+      case Section::mirror_mark:
+        memory.mirror_mark = decode_mark(body);
+        if (memory.mirror_mark == nullptr) return damaged("mirror mark");
         break;
       default: return damaged("unknown state section");
     }

@@ -36,6 +36,7 @@ class DerivedState {
   // entry.
   [[nodiscard]] Status remember_batch(const EntryRecord& record);
   void remember_sequence(const EntryRecord& record);
+  void remember_mark(const EntryRecord& record);
   // Discards the state of uncommitted entries.
   void lose_leadership();
 

@@ -39,10 +39,14 @@ void Producers::commit(const ProducerBatch& batch) {
 }
 
 // Only the leader that proposed a block uses it. Its remaining ids are abandoned when the leader changes.
+// An empty block skips all lower ids, also those of a block that was proposed before it committed.
 void Producers::commit(Index entry, const ProducerIdBlock& block) {
+  const bool is_skipped = block.first < ids_given_;
   raise_ids_given(block.first + block.count);
+  if (block.count == 0) next_id_ = ids_end_;
   if (entry != block_entry_) return;
   block_entry_ = Index(0);
+  if (is_skipped) return;
   next_id_ = block.first;
   ids_end_ = block.first + block.count;
 }

@@ -48,6 +48,7 @@ void Expiry::note_upgrade_time(WallMs now_ms) {
 bool Expiry::expire(const Partition& partition, WallMs now_ms) {
   const Retention& limits = partition.retention();
   if (proposed_.contains(partition.id()) || (limits.ms == kNoLimit && limits.bytes == kNoLimit)) return false;
+  if (partition.mirror_mark(group_.log.term()).follows) return false;
   store::RetentionRules rules{.ms = limits.ms, .bytes = limits.bytes, .now_ms = now_ms};
   if (group_.context.level >= kLevelOfQuietExpiry) {
     rules.last_too = partition.next_offset() == partition.log().next_offset();

@@ -11,4 +11,10 @@ EpochEnd Partition::end_of_epoch(std::int32_t epoch, std::int32_t current) const
   return {newer == known.begin() ? epoch : std::prev(newer)->epoch, end};
 }
 
+const MirrorMark& Partition::mirror_mark(Term term) const {
+  static const MirrorMark none;
+  if (proposed_mark_ != nullptr && proposed_mark_->term == term) return proposed_mark_->mark;
+  return memory_.mirror_mark != nullptr ? *memory_.mirror_mark : none;
+}
+
 }  // namespace esc::replica

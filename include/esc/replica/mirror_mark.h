@@ -1,0 +1,66 @@
+// The state of a partition that a mirror has created, and the changes that a mirror makes to it
+// (docs/decisions/0071-mirrors.md).
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "esc/base/bytes.h"
+#include "esc/base/ids.h"
+#include "esc/base/units.h"
+
+namespace esc::replica {
+
+// Whether a topic follows its source, according to one copy of the catalog.
+struct MirrorState {
+  Index since{};  // the catalog index of the last change, or 0 if no mirror has created the topic
+  bool follows = false;
+  std::int64_t gap = 0;  // the number of offsets that the promotion skips
+};
+
+// The replicated mirror state of a partition. describe() defines its format (docs/formats/wal.md).
+struct MirrorMark {
+  struct LogStart {
+    Offset offset;
+    WallMs seen_at = 0;
+    bool operator==(const LogStart&) const = default;
+    static void describe(auto& fields, auto& self) { fields(self.offset, self.seen_at); }
+  };
+
+  Index since{};  // as in MirrorState
+  bool follows = false;
+  Offset writable_from{};  // the offset of the first record after the promotion
+  // The following fields are used while the partition follows.
+  std::int32_t source_epoch = -1;      // the source's leader epoch at the end of the copy, or -1 if unknown
+  bool has_copied = false;             // a batch of the source has been appended
+  bool diverged = false;               // the source has lost records that were copied
+  std::int64_t missed = 0;             // offsets that the source deleted before they were copied
+  std::vector<LogStart> log_starts{};  // the source's log start offsets that wait for the delay, ascending
+
+  bool operator==(const MirrorMark&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.since, self.follows, self.writable_from, self.source_epoch, self.has_copied, self.diverged,
+           self.missed, self.log_starts);
+  }
+};
+
+struct CopyChange {
+  Index since;  // the condition of every change: the partition follows, and its mark has this index
+
+  // If `end` is not negative, the partition log must end there with `previous_epoch`. The leader then makes
+  // one of three changes. It records that the source has `diverged`, or fills the offsets up to `skip_to`,
+  // which the source has deleted, or appends `batches`, after which the source's epoch is `source_epoch`.
+  Offset end{-1};
+  std::int32_t previous_epoch = -1;
+  bool diverged = false;
+  Offset skip_to{-1};
+  ByteView batches{};  // must have valid checksums and no producer, and continue the log without a gap
+  std::int32_t source_epoch = -1;
+
+  // If `end` is negative, this offset becomes the log start offset after the delay. Each such change also
+  // applies the earlier offsets whose delay has passed. A negative offset changes nothing.
+  Offset log_start{-1};
+  std::int64_t delete_delay_ms = 0;
+};
+
+}  // namespace esc::replica

@@ -1,0 +1,89 @@
+// AlterMirror (key 20012), version 0, is a private API with which `esctl mirror` changes a mirror
+// (docs/decisions/0071-mirrors.md). Only administrators may use it. Any node accepts it, and a retry is
+// harmless.
+#pragma once
+
+#include "esc/wire/api.h"
+#include "esc/wire/error_code.h"
+#include "esc/wire/field.h"
+#include "esc/wire/types.h"
+
+namespace esc::wire {
+
+// In a pattern, '*' matches any text, and every other character matches itself.
+struct MirrorDefinition {
+  String name{};
+  std::int64_t id = 0;   // the catalog index of the creation; ignored in requests
+  String source{};       // HOST:PORT[,HOST:PORT...]
+  String credentials{};  // names the file NAME.properties in mirror.credentials_dir; empty for plaintext
+  String cluster_id{};   // the id of the source; empty until the mirror is started
+  Array<String> topics{};
+  Array<String> excluded_topics{};  // a promotion adds its patterns here
+  Array<String> groups{};
+  Array<String> excluded_groups{};
+  std::int64_t bytes_per_second = 0;  // the limit for each node; 0 if there is none
+  std::int64_t delete_delay_ms = 0;   // the time after which log start offsets follow the source
+  bool paused = false;
+
+  static void describe(auto& field, auto& self) {
+    field("name", self.name);
+    field("id", self.id);
+    field("source", self.source);
+    field("credentials", self.credentials);
+    field("cluster_id", self.cluster_id);
+    field("topics", self.topics);
+    field("excluded_topics", self.excluded_topics);
+    field("groups", self.groups);
+    field("excluded_groups", self.excluded_groups);
+    field("bytes_per_second", self.bytes_per_second);
+    field("delete_delay_ms", self.delete_delay_ms);
+    field("paused", self.paused);
+  }
+};
+
+enum class MirrorAction : std::int8_t {
+  create =
+      1,  // stores the definition, so that the nodes check the source; replaces a mirror that is not started
+  start = 2,  // uses cluster_id
+  pause = 3,
+  resume = 4,
+  promote = 5,  // uses topics, groups, gap and keep
+  resync = 6,   // deletes the copy `topic_id`, so that the mirror copies the topic again
+  remove = 7,   // requires that no topic follows
+};
+
+struct AlterMirrorRequest {
+  static constexpr ApiKey kApi = ApiKey::alter_mirror;
+  static constexpr bool kIsRequest = true;
+
+  std::int8_t action = 0;     // a MirrorAction
+  MirrorDefinition mirror{};  // every action uses the name
+  bool open = false;          // allows the creation although this cluster does not enforce ACLs
+  std::int64_t gap = 0;       // the number of offsets that each promoted partition skips
+  bool keep = false;          // turns off retention in the promoted topics
+  Uuid topic_id{};
+
+  static void describe(auto& field, auto& self) {
+    field("action", self.action);
+    field("mirror", self.mirror);
+    field("open", self.open);
+    field("gap", self.gap);
+    field("keep", self.keep);
+    field("topic_id", self.topic_id);
+  }
+};
+
+struct AlterMirrorResponse {
+  static constexpr ApiKey kApi = ApiKey::alter_mirror;
+  static constexpr bool kIsRequest = false;
+
+  ErrorCode error_code = ErrorCode::none;
+  String error_message{};
+
+  static void describe(auto& field, auto& self) {
+    field("error_code", self.error_code);
+    field("error_message", self.error_message);
+  }
+};
+
+}  // namespace esc::wire

@@ -1,0 +1,87 @@
+// DescribeMirrors (key 20013), version 0, is a private API that lists the mirrors in the responding node's
+// catalog, with their topics. The node's mirror thread also uses it to learn which partitions it must copy.
+#pragma once
+
+#include "esc/wire/api.h"
+#include "esc/wire/api/alter_mirror.h"
+#include "esc/wire/error_code.h"
+#include "esc/wire/field.h"
+#include "esc/wire/types.h"
+
+namespace esc::wire {
+
+struct DescribeMirrorsRequest {
+  static constexpr ApiKey kApi = ApiKey::describe_mirrors;
+  static constexpr bool kIsRequest = true;
+
+  bool include_partitions = false;
+
+  static void describe(auto& field, auto& self) { field("include_partitions", self.include_partitions); }
+};
+
+struct DescribeMirrorsResponse {
+  static constexpr ApiKey kApi = ApiKey::describe_mirrors;
+  static constexpr bool kIsRequest = false;
+
+  struct Partition {
+    std::int32_t index = 0;
+    std::int64_t log_start = 0;
+    std::int64_t end = 0;
+    std::int32_t source_epoch = -1;  // the source's leader epoch of the last copied batch
+    bool diverged = false;           // the source has lost records that were copied
+    std::int64_t missed = 0;         // offsets that the source deleted before they were copied
+
+    static void describe(auto& field, auto& self) {
+      field("index", self.index);
+      field("log_start", self.log_start);
+      field("end", self.end);
+      field("source_epoch", self.source_epoch);
+      field("diverged", self.diverged);
+      field("missed", self.missed);
+    }
+  };
+  struct Topic {
+    String name{};
+    Uuid id{};
+    Uuid source_id{};
+    std::int32_t partition_count = 0;
+    bool follows = false;  // false after the promotion
+    bool compacted = false;
+    std::int64_t since = 0;         // the catalog index of the creation or the promotion
+    Array<Partition> partitions{};  // the following partitions that the responding node leads
+
+    static void describe(auto& field, auto& self) {
+      field("name", self.name);
+      field("id", self.id);
+      field("source_id", self.source_id);
+      field("partition_count", self.partition_count);
+      field("follows", self.follows);
+      field("compacted", self.compacted);
+      field("since", self.since);
+      field("partitions", self.partitions);
+    }
+  };
+  struct Mirror {
+    MirrorDefinition definition{};
+    Array<Topic> topics{};  // sorted by name
+
+    static void describe(auto& field, auto& self) {
+      field("definition", self.definition);
+      field("topics", self.topics);
+    }
+  };
+
+  ErrorCode error_code = ErrorCode::none;
+  String cluster_id{};
+  std::int64_t controller_term = -1;  // -1 unless the responding node is the controller
+  Array<Mirror> mirrors{};            // sorted by name
+
+  static void describe(auto& field, auto& self) {
+    field("error_code", self.error_code);
+    field("cluster_id", self.cluster_id);
+    field("controller_term", self.controller_term);
+    field("mirrors", self.mirrors);
+  }
+};
+
+}  // namespace esc::wire

@@ -1,0 +1,144 @@
+#include "mirror_rules.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "esc/base/quantity.h"
+#include "esc/base/text.h"
+#include "esc/catalog/topic_keys.h"
+
+namespace esc::catalog {
+namespace {
+
+constexpr std::size_t kMirrorsMax = 16;
+constexpr std::size_t kMirrorNameMax = 64;
+constexpr std::size_t kExcludedPatternsMax = 20'000;
+constexpr std::int64_t kGapMax = 100'000'000'000;
+constexpr std::int64_t kDeleteDelayMsMax = std::int64_t{365} * 24 * 3600 * 1000;
+
+std::unexpected<Rejected> invalid_mirror(std::string message) {
+  return rejected(wire::ErrorCode::invalid_request, std::move(message));
+}
+
+// The name of the credentials becomes part of a path, so it must not contain '/'.
+bool is_plain_name(std::string_view name) {
+  return name.size() <= kMirrorNameMax && topic_name_problem(name) == nullptr;
+}
+
+bool is_host_and_port(std::string_view address) {
+  const std::size_t colon = address.rfind(':');
+  if (colon == std::string_view::npos || colon == 0 || !is_text(address)) return false;
+  const std::int64_t port = parse_integer(address.substr(colon + 1)).value_or(0);
+  return port > 0 && port <= std::numeric_limits<std::uint16_t>::max() && !address.contains('/');
+}
+
+Validated create_mirror(const ValidationContext& context, const Catalog& master, const ChangeMirror& change) {
+  Mirror mirror = change.mirror;
+  if (!is_plain_name(mirror.name) || (!mirror.credentials.empty() && !is_plain_name(mirror.credentials)))
+    return invalid_mirror(
+        "the names of a mirror and of its credentials have 1 to 64 letters, digits, '.', '_' and '-'");
+  if (!std::ranges::all_of(words_of(mirror.source), is_host_and_port))
+    return invalid_mirror("the source must be HOST:PORT, or several of these with commas between them");
+  if (mirror.bytes_per_second < 0 || mirror.delete_delay_ms < 0 || mirror.delete_delay_ms > kDeleteDelayMsMax)
+    return invalid_mirror("the rate must not be negative, and the delete delay must be 0 to 365 days");
+  const Mirror* const existing = master.find_mirror(mirror.name);
+  if (existing != nullptr && existing->started())
+    return rejected(wire::ErrorCode::duplicate_resource, "mirror " + mirror.name + " already exists");
+  if (existing == nullptr && master.mirrors().size() >= kMirrorsMax)
+    return rejected(wire::ErrorCode::policy_violation, "a cluster can have 16 mirrors; delete an unused one");
+  if (context.options.authorization != AuthorizationMode::on && !change.open)
+    return rejected(wire::ErrorCode::policy_violation,
+                    "this cluster does not enforce ACLs, so every client could read the copies; set "
+                    "kafka.authorization=on, or add --open");
+  mirror.id = Index(0);
+  mirror.cluster_id.clear();
+  mirror.paused = false;
+  return command::SetMirror{std::move(mirror)};
+}
+
+Validated start_mirror(const ValidationContext& context, Mirror mirror, const std::string& cluster_id) {
+  if (mirror.started() && mirror.cluster_id == cluster_id) return {};
+  if (mirror.started() || cluster_id.empty())
+    return invalid_mirror("a mirror is started once, with the cluster id of its source");
+  if (cluster_id == context.options.cluster_id)
+    return invalid_mirror("the source has the id of this cluster; a mirror needs another cluster");
+  mirror.cluster_id = cluster_id;
+  return command::SetMirror{std::move(mirror)};
+}
+
+Validated promote_mirror(const Mirror& mirror, const Promotion& promotion) {
+  if (promotion.gap < 0 || promotion.gap > kGapMax)
+    return invalid_mirror("the gap must be 0 to " + std::to_string(kGapMax) + " offsets");
+  const auto has_room = [](const NameFilter& filter, const NamePatterns& added) {
+    return added == NamePatterns{"*"} || filter.excluded.size() + added.size() <= kExcludedPatternsMax;
+  };
+  if (!has_room(mirror.topics, promotion.topics) || !has_room(mirror.groups, promotion.groups))
+    return invalid_mirror("the mirror already excludes 20,000 patterns; promote all that remains at once");
+  return command::Promote{mirror.name, promotion};
+}
+
+Validated resync_topic(const Catalog& master, const Mirror& mirror, const TopicId& id) {
+  const Topic* const topic = master.find(id);
+  if (topic == nullptr) return {};  // a retry
+  if (topic->source.mirror != mirror.id || !topic->source.follows)
+    return invalid_mirror("topic " + topic->name + " does not follow mirror " + mirror.name);
+  return command::DeleteTopic{id};
+}
+
+Validated remove_mirror(const Catalog& master, const Mirror& mirror) {
+  for (const auto& [name, topic] : master.topics()) {
+    if (topic.source.mirror == mirror.id && topic.source.follows)
+      return rejected(wire::ErrorCode::policy_violation,
+                      "topic " + name + " still follows; run esctl mirror promote " + mirror.name + " first");
+  }
+  return command::DeleteMirror{mirror.name};
+}
+
+}  // namespace
+
+Validated validate_mirror_change(const ValidationContext& context, const Catalog& master,
+                                 const ChangeMirror& change) {
+  using Action = wire::MirrorAction;
+  if (context.level < kLevelOfMirrors)
+    return rejected(wire::ErrorCode::policy_violation, std::string(kMirrorsNeedLevel));
+  if (change.action == Action::create) return create_mirror(context, master, change);
+  const Mirror* const mirror = master.find_mirror(change.mirror.name);
+  if (mirror == nullptr)
+    return rejected(wire::ErrorCode::resource_not_found, "there is no mirror " + shown(change.mirror.name));
+  switch (change.action) {
+    case Action::start: return start_mirror(context, *mirror, change.mirror.cluster_id);
+    case Action::pause:
+    case Action::resume: {
+      command::SetMirror command{*mirror};
+      command.mirror.paused = change.action == Action::pause;
+      return command;
+    }
+    case Action::promote: return promote_mirror(*mirror, change.promotion);
+    case Action::resync: return resync_topic(master, *mirror, change.topic);
+    case Action::remove: return remove_mirror(master, *mirror);
+    default: return invalid_mirror("the action is unknown");
+  }
+}
+
+// Every core holds the overrides of every topic, so values that equal the defaults are left out.
+Result<TopicOverrides> overrides_of_copy(const TopicSettings& defaults, const TopicOverrides& settings) {
+  TopicSettings unlimited = defaults;
+  unlimited.message_bytes_limit = std::numeric_limits<std::int32_t>::max();  // resolve() applies the limit
+  std::vector<ConfigChange> changes;
+  for (const auto& [name, value] : settings) {
+    const TopicKey* const key = find_topic_key(name);
+    if (key == nullptr || value_of(*key, defaults, nullptr) != value)
+      changes.push_back({.key = name, .value = value});
+  }
+  return change_overrides(unlimited, {}, changes, false);
+}
+
+std::unexpected<Rejected> is_following(const Catalog& master, const Topic& topic) {
+  const Mirror* const mirror = master.find_mirror(topic.source.mirror);
+  const std::string name = mirror != nullptr ? mirror->name : "NAME";
+  return rejected(wire::ErrorCode::policy_violation,
+                  "topic " + topic.name + " is a copy that follows mirror " + name +
+                      "; change it in the source cluster, or run esctl mirror promote " + name);
+}
+
+}  // namespace esc::catalog

@@ -1,0 +1,19 @@
+// The rules for changing mirrors and their topics.
+#pragma once
+
+#include "esc/catalog/validation.h"
+#include "rejected.h"
+
+namespace esc::catalog {
+
+[[nodiscard]] Validated validate_mirror_change(const ValidationContext& context, const Catalog& master,
+                                               const ChangeMirror& change);
+
+// Returns the overrides that give a copy these effective settings.
+[[nodiscard]] Result<TopicOverrides> overrides_of_copy(const TopicSettings& defaults,
+                                                       const TopicOverrides& settings);
+
+// Returns the error for a client that tries to change a following topic.
+[[nodiscard]] std::unexpected<Rejected> is_following(const Catalog& master, const Topic& topic);
+
+}  // namespace esc::catalog

@@ -1,0 +1,73 @@
+#include "copied_settings.h"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+
+#include "esc/base/quantity.h"
+#include "esc/base/text.h"
+#include "esc/catalog/topic_keys.h"
+
+namespace esc::mirror {
+namespace {
+
+constexpr std::int8_t kSetOnTopic = 1;
+constexpr std::int64_t kUnlimited = std::numeric_limits<std::int64_t>::max();
+constexpr std::size_t kNotedTextMax = 100;
+
+// The cluster's own replication and hardware decide the excluded settings.
+bool is_copied(const catalog::TopicKey& key) {
+  return !std::holds_alternative<catalog::KeptRule>(key.rule) &&
+         !std::holds_alternative<catalog::FixedRule>(key.rule) && key.name != "min.insync.replicas" &&
+         key.name != catalog::kLatencyBudgetKey;
+}
+
+// Returns the nearest valid value, or nullopt if there is none.
+std::optional<std::string> nearest_valid(const catalog::TopicKey& key, std::string_view value) {
+  constexpr std::int64_t kMessageBytesMin = 1024;
+  catalog::TopicSettings settings;
+  settings.message_bytes_limit = std::numeric_limits<std::int32_t>::max();
+  if (catalog::set(key, settings, value)) return catalog::value_of(key, settings, nullptr);
+  const auto number = parse_integer(value);
+  if (!number) return std::nullopt;
+  if (const auto* const rule = std::get_if<catalog::NumberRule>(&key.rule))
+    return std::to_string(std::clamp(*number, rule->min, rule->max));
+  if (key.name == "max.message.bytes") return std::to_string(kMessageBytesMin);
+  return std::nullopt;
+}
+
+}  // namespace
+
+catalog::TopicOverrides copied_settings(wire::Array<wire::DescribeConfigsResponse::Config> configs,
+                                        std::set<std::string>& notes) {
+  // Kafka before 3.6 lacks these keys, and the defaults of this cluster may be stricter.
+  std::map<std::string, std::string> values = {
+      {"message.timestamp.after.max.ms", std::to_string(kUnlimited)},
+      {"message.timestamp.before.max.ms", std::to_string(kUnlimited)}};
+  bool never_cleans = false;
+  for (const auto& config : configs) {
+    const std::string_view given = catalog::trimmed(config.value.value_or(""));
+    const catalog::TopicKey* const key = catalog::find_topic_key(config.name);
+    if (config.name == "cleanup.policy" && given.empty()) {
+      never_cleans = true;
+      continue;
+    }
+    const bool is_wanted = key != nullptr && is_copied(*key);
+    const std::optional<std::string> value = is_wanted ? nearest_valid(*key, given) : std::nullopt;
+    const std::string name = shown(cut(config.name, kNotedTextMax));
+    if (!value) {
+      if (is_wanted || config.config_source == kSetOnTopic) notes.insert(name + " is not copied");
+      continue;
+    }
+    if (key->type != catalog::ConfigType::real && parse_integer(given) != parse_integer(*value))
+      notes.insert(name + "=" + shown(cut(given, kNotedTextMax)) + " is copied as " + *value);
+    values[std::string(key->name)] = *value;
+  }
+  if (never_cleans) {
+    values["cleanup.policy"] = "delete";
+    values["retention.ms"] = values["retention.bytes"] = "-1";
+  }
+  return {values.begin(), values.end()};
+}
+
+}  // namespace esc::mirror

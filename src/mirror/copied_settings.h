@@ -1,0 +1,17 @@
+// Translates the effective settings of a source's topic into settings for its copy. This code does no I/O.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "esc/catalog/topic_settings.h"
+#include "esc/wire/api/describe_configs.h"
+
+namespace esc::mirror {
+
+// Returns the settings that have an effect here, within their ranges. Adds a line to `notes` for each setting
+// that it changes, and for each setting of the topic itself that it skips.
+[[nodiscard]] catalog::TopicOverrides copied_settings(
+    wire::Array<wire::DescribeConfigsResponse::Config> configs, std::set<std::string>& notes);
+
+}  // namespace esc::mirror

@@ -1,0 +1,253 @@
+#include "rounds.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace esc::mirror {
+namespace {
+
+constexpr Nanos kRoundInterval = 5 * kSecond;
+constexpr Nanos kRequestedRetry = 200 * kMillisecond;
+// A round starts over if its copies make no progress, because the source may no longer have these offsets.
+constexpr Nanos kStalledAfter = 30 * kSecond;
+constexpr std::size_t kPartitionsAtOnce = 5000;
+
+std::unexpected<Error> held(std::string reason) {
+  return fail(Errc::busy, std::move(reason));
+}
+
+}  // namespace
+
+Rounds::Rounds(MirrorContext& context, RoundHistory& history, std::int64_t controller_term,
+               std::uint32_t& count)
+    : context_(context), history_(history), controller_term_(controller_term), count_(count) {
+  task_.run(run());
+}
+
+void Rounds::publish(const RoundReport& report) {
+  history_.latest = report;
+  context_.report_again.ring();
+}
+
+Task<void> Rounds::run() {
+  Environment& environment = context_.environment;
+  while (true) {
+    const WallMs began_at = environment.wall_ms();
+    const bool is_started = context_.definition.started();
+    RoundReport report;
+    alarm_.reset();
+    seen_ticket_ = history_.requested_ticket;
+    const bool is_requested = environment.now() < history_.requested_until;
+    report.ticket = is_requested ? seen_ticket_ : 0;
+    report.lists_all_items = is_requested || !is_started;
+    Status status;
+    if (is_started)
+      status = co_await run_round(report);
+    else
+      status = co_await list_topics(report);
+    report.finished = status.has_value();
+    report.held_by = status ? "" : status.error().message;
+    if (!status) source_.try_another_broker();
+    if (status && is_started) history_.complete_at = began_at;
+    if (seen_ticket_ != history_.requested_ticket) continue;
+    if (status) history_.requested_until = 0;
+    publish(report);
+    const std::optional<Nanos> pause = !status && is_requested ? kRequestedRetry : kRoundInterval;
+    co_await alarm_.wait(pause);
+  }
+}
+
+Task<Status> Rounds::list_topics(RoundReport& report) {
+  auto synced = co_await topics_.sync(false);
+  if (!synced) co_return std::unexpected(synced.error());
+  report.topics = std::move(synced->items);
+  co_return Status();
+}
+
+// New topics are copied even while the consumer groups cannot be read.
+Task<Status> Rounds::run_round(RoundReport& report) {
+  const bool is_requested = report.lists_all_items;
+  const Result<Groups> groups = co_await read_source_groups(is_requested);
+  if (!groups && !context_.source_error.empty()) co_return std::unexpected(groups.error());
+  const auto synced = co_await topics_.sync(is_requested);
+  if (!synced) co_return std::unexpected(synced.error());
+  report.topics = synced->items;
+  if (!groups) co_return std::unexpected(groups.error());
+  report.groups = items_of(*groups);
+  if (!synced->held_by.empty()) co_return held(synced->held_by);
+  std::vector<Position> positions;
+  Status status = co_await read_positions(*synced, is_requested, positions);
+  if (!status) co_return status;
+  ReachedTopics reached;
+  for (const Position& position : positions) {
+    const CopiedTopic& topic = *position.place.topic;
+    report.topics[topic.name].fingerprint += static_cast<std::uint64_t>(position.end);
+    reached[topic.name].id = topic.id;
+    reached[topic.name].ends.push_back(position.end);
+  }
+  status = co_await wait_for_copies(positions, report);
+  const OffsetCopy copy{static_cast<std::int64_t>(context_.definition.id.value()),
+                        (controller_term_ << 32) | ++count_, is_requested};
+  if (status) status = co_await store_offsets(local_, copy, *groups, reached, report.groups);
+  if (status) status = co_await follow_log_starts(positions);
+  co_return status;
+}
+
+// A list of the source's groups may be incomplete, so the local groups are read there by name.
+Task<Result<Groups>> Rounds::read_source_groups(bool stable) {
+  Groups local;
+  Status status = co_await list_groups(local_, context_.definition.groups, local);
+  Groups groups;
+  for (const auto& [name, group] : local) groups.try_emplace(name);
+  if (status) status = co_await list_groups(source_, context_.definition.groups, groups);
+  if (status) status = co_await read_offsets(source_, stable, groups);
+  if (!status) co_return std::unexpected(status.error());
+  co_return groups;
+}
+
+Task<Status> Rounds::read_positions(const SyncedTopics& synced, bool with_stable,
+                                    std::vector<Position>& positions) {
+  const Leaders leaders(synced.metadata.message);
+  std::map<std::string, std::vector<std::size_t>> by_leader;
+  for (const CopiedTopic& topic : synced.copies) {
+    for (std::int32_t index = 0; index < topic.partitions; ++index) {
+      const Leaders::Leader leader = leaders.of(topic.name, index);
+      if (leader.address.empty())
+        co_return held(fmt::format("{}-{} has no leader in the source", topic.name, index));
+      by_leader[leader.address].push_back(positions.size());
+      positions.push_back({{&topic, index, leader.epoch}});
+    }
+  }
+  const std::array kinds = {std::pair(OffsetKind::log_start, &Position::log_start),
+                            std::pair(OffsetKind::high_watermark, &Position::end),
+                            std::pair(OffsetKind::last_stable, &Position::last_stable)};
+  for (const auto& led : by_leader) {
+    std::vector<Place> places;
+    for (const std::size_t at : led.second) places.push_back(positions[at].place);
+    for (const auto& kind : kinds) {
+      if (kind.first == OffsetKind::last_stable && !with_stable) continue;
+      const auto listed = co_await source_.list_offsets(led.first, places, kind.first);
+      if (!listed) co_return std::unexpected(listed.error());
+      for (std::size_t i = 0; i < places.size(); ++i) {
+        const ListedOffset& each = (*listed)[i];
+        if (each.code != wire::ErrorCode::none)
+          co_return held(
+              fmt::format("{}-{}: {}", places[i].topic->name, places[i].index, source_error_text(each.code)));
+        Position& position = positions[led.second[i]];
+        position.*kind.second = each.offset;
+        if (kind.first == OffsetKind::high_watermark) position.last_stable = each.offset;
+      }
+    }
+  }
+  co_return Status();
+}
+
+Task<Status> Rounds::wait_for_copies(std::vector<Position>& positions, RoundReport& report) {
+  Environment& environment = context_.environment;
+  const LogStarts no_log_starts;
+  Positions waiting;
+  for (Position& position : positions) waiting.push_back(&position);
+  Nanos synced_at = environment.now();
+  Nanos progressed_at = synced_at;
+  std::int64_t missing_before = -1;
+  for (Nanos pause = 10 * kMillisecond;; pause = std::min(2 * pause, kSecond)) {
+    const Status visited = co_await visit_copies(waiting, no_log_starts);
+    if (!visited) co_return visited;
+    std::erase_if(waiting, [](const Position* position) { return position->is_reached(); });
+    if (waiting.empty()) co_return Status();
+    RoundReport interim = report;
+    std::int64_t missing = 0;
+    for (const Position* const position : waiting) {
+      missing += std::max<std::int64_t>(position->end - position->copied, 0);
+      const std::string reason = position->obstacle();
+      interim.topics[position->place.topic->name].obstacle = reason;
+      if (interim.held_by.empty() || position->diverged)
+        interim.held_by = "topic " + position->place.topic->name + ": " + reason;
+    }
+    const Nanos now = environment.now();
+    if (std::exchange(missing_before, missing) != missing) progressed_at = now;
+    if (seen_ticket_ != history_.requested_ticket || now - progressed_at > kStalledAfter) {
+      report = interim;
+      co_return held(interim.held_by);
+    }
+    // A routine round nearly always waits for a moment, which is not worth reporting.
+    if (report.lists_all_items || pause == kSecond) publish(interim);
+    if (now - synced_at >= kRoundInterval) {
+      const auto synced = co_await topics_.sync(false);
+      if (!synced) co_return std::unexpected(synced.error());
+      synced_at = environment.now();
+    }
+    const std::optional<Nanos> at_most = pause;
+    co_await alarm_.wait(at_most);
+  }
+}
+
+std::string Rounds::Position::obstacle() const {
+  if (diverged) return fmt::format("partition {} is stopped: {}", place.index, lost_topic_text(kDiverged));
+  if (last_stable < end && copied >= last_stable)
+    return fmt::format("partition {} has an open transaction in the source at offset {}; wait until it ends",
+                       place.index, last_stable);
+  return fmt::format("partition {} is copied up to offset {} of {}", place.index,
+                     std::max<std::int64_t>(copied, 0), end);
+}
+
+Task<Status> Rounds::visit_copies(const Positions& positions, const LogStarts& log_starts) {
+  std::vector<std::string> names;
+  for (const Position* const position : positions) {
+    if (names.empty() || names.back() != position->place.topic->name)
+      names.push_back(position->place.topic->name);
+  }
+  const auto metadata = co_await local_.metadata(&names);
+  if (!metadata) co_return std::unexpected(metadata.error());
+  const Leaders leaders(metadata->message);
+  std::map<std::string, Positions> by_leader;
+  for (Position* const position : positions) {
+    const auto* const topic = leaders.topic(position->place.topic->name);
+    if (topic == nullptr || topic->topic_id != position->place.topic->id)
+      co_return held("the copy of topic " + position->place.topic->name + " was deleted");
+    by_leader[leaders.of(position->place.topic->name, position->place.index).address].push_back(position);
+  }
+  by_leader.erase("");
+  for (const auto& led : by_leader) {
+    for (std::size_t at = 0; at < led.second.size(); at += kPartitionsAtOnce) {
+      const auto some =
+          std::span(led.second).subspan(at, std::min(kPartitionsAtOnce, led.second.size() - at));
+      std::vector<wire::CopyRecordsRequest::Partition> partitions;
+      for (const Position* const position : some) {
+        const CopiedTopic& topic = *position->place.topic;
+        const auto start = log_starts.find({topic.id, position->place.index});
+        partitions.push_back({.topic_id = topic.id, .index = position->place.index, .since = topic.since});
+        if (start != log_starts.end()) partitions.back().log_start = start->second;
+      }
+      const wire::CopyRecordsRequest request{partitions};
+      const auto reply = co_await local_.ask<wire::CopyRecordsResponse>(led.first, request);
+      if (!reply) co_return std::unexpected(reply.error());
+      if (reply->message.partitions.size() != some.size())
+        co_return local_.failure(reply->message.error_code);
+      for (std::size_t i = 0; i < some.size(); ++i) {
+        const auto& result = reply->message.partitions[i];
+        if (result.error_code != wire::ErrorCode::none) continue;
+        some[i]->copied = result.high_watermark;
+        some[i]->diverged = result.diverged;
+      }
+    }
+  }
+  co_return Status();
+}
+
+// An offset that a leader misses now comes again with the next round.
+Task<Status> Rounds::follow_log_starts(std::vector<Position>& positions) {
+  LogStarts starts;
+  Positions moved;
+  for (Position& position : positions) {
+    const std::pair key(position.place.topic->id, position.place.index);
+    if (position.log_start > 0) starts[key] = position.log_start;
+    if (log_starts_.contains(key)) moved.push_back(&position);
+  }
+  const LogStarts earlier = std::exchange(log_starts_, std::move(starts));
+  if (moved.empty()) co_return Status();
+  co_return co_await visit_copies(moved, earlier);
+}
+
+}  // namespace esc::mirror

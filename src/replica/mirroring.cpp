@@ -1,0 +1,150 @@
+#include "mirroring.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "commands.h"
+#include "esc/wire/filler.h"
+#include "esc/wire/record_batch.h"
+#include "proposals.h"
+#include "raft_group_state.h"
+
+namespace esc::replica {
+namespace {
+
+// A mark keeps this many log start offsets per delay, so a deletion can take an eighth longer than the delay.
+constexpr std::int64_t kLogStartsPerDelay = 8;
+
+}  // namespace
+
+std::expected<Index, Errc> Mirroring::propose_mirror_state(PartitionId id, const MirrorState& wanted) {
+  last_ = group_.commit;
+  Partition* const partition = group_.partitions.find(id);
+  if (partition == nullptr) return last_;  // deleted, or passed to the child of a split
+  if (!group_.leading || partition->leaving()) return std::unexpected(Errc::not_leader);
+  Errc code = Errc::ok;
+  if (partition->mirror_mark(group_.log.term()).since < wanted.since) {
+    MirrorMark mark{.since = wanted.since, .follows = wanted.follows};
+    if (!wanted.follows) mark.writable_from = partition->next_offset() + wanted.gap;
+    code = set_mark(*partition, mark);
+  }
+  if (code == Errc::ok)
+    code =
+        fill(*partition, partition->mirror_mark(group_.log.term()).writable_from, group_.context.present());
+  if (code != Errc::ok) return std::unexpected(code);
+  return last_;
+}
+
+std::expected<Index, Errc> Mirroring::append_copy(Partition& partition, const CopyChange& change) {
+  last_ = group_.commit;
+  if (!group_.leading || partition.leaving()) return std::unexpected(Errc::not_leader);
+  MirrorMark mark = partition.mirror_mark(group_.log.term());
+  if (mark.since < change.since) return std::unexpected(Errc::not_leader);  // the mark will arrive soon
+  if (mark.since != change.since || !mark.follows) return std::unexpected(Errc::stale_epoch);
+  // An earlier attempt may have appended the mark but no batch.
+  const bool same_epoch = mark.source_epoch == change.previous_epoch ||
+                          (!change.batches.empty() && mark.source_epoch == change.source_epoch);
+  Errc code = Errc::ok;
+  if (change.end < Offset(0)) {
+    if (change.log_start >= Offset(0) && !mark.diverged) code = follow_log_start(partition, mark, change);
+  } else if (change.end != partition.next_offset() || !same_epoch || mark.diverged) {
+    code = Errc::out_of_order;
+  } else if (change.diverged) {
+    mark.diverged = true;
+    code = set_mark(partition, mark);
+  } else {
+    code = proposals_.accepting();
+    if (code == Errc::ok)
+      code = change.skip_to > change.end ? skip(partition, mark, change.skip_to)
+                                         : append_batches(partition, mark, change);
+  }
+  if (code != Errc::ok && last_ == group_.commit) return std::unexpected(code);
+  return last_;
+}
+
+Errc Mirroring::set_mark(Partition& partition, const MirrorMark& mark) {
+  if (mark == partition.mirror_mark(group_.log.term())) return Errc::ok;
+  const auto index =
+      proposals_.append_command(logfmt::EntryKind::mirror_mark, partition.id(), encode_mark(mark));
+  if (!index) return index.error();
+  last_ = *index;
+  partition.set_proposed_mark({group_.log.term(), mark});
+  return Errc::ok;
+}
+
+Errc Mirroring::append(Partition& partition, ByteView batch, ReplicatedLog::For whom) {
+  if (const Errc code = proposals_.rejection(); code != Errc::ok) return code;
+  const auto bytes = static_cast<std::uint32_t>(batch.size());
+  const auto allocation = group_.log.allocate(bytes, whom);
+  if (!allocation) return allocation.error();
+  const ByteSpan body(allocation->entry + logfmt::kEntryHeaderBytes, bytes);
+  std::memcpy(body.data(), batch.data(), bytes);
+  wire::stamp_leader_epoch(body, static_cast<std::int32_t>(group_.log.term().value()));
+  last_ = group_.log.finish(*allocation, logfmt::EntryKind::batch, partition.id(), bytes);
+  group_.tail_cache.add(partition, allocation->serial);
+  group_.log.count_events(static_cast<std::uint32_t>(wire::BatchView::parse(batch)->record_count()));
+  ++group_.context.stats.batches_appended;
+  group_.context.stats.bytes_appended += bytes;
+  return Errc::ok;
+}
+
+// Fillers use the reserve for commands, so that a promotion on a full disk does not block topic deletions.
+Errc Mirroring::fill(Partition& partition, Offset until, WallMs timestamp) {
+  while (partition.next_offset() < until) {
+    const wire::Filler filler(partition.next_offset().value(), until.value(), timestamp);
+    const Errc code = append(partition, filler.bytes(), ReplicatedLog::For::commands);
+    if (code != Errc::ok) return code;
+  }
+  return Errc::ok;
+}
+
+// The fillers have the timestamp 0, so that no lookup by time finds them.
+Errc Mirroring::skip(Partition& partition, MirrorMark mark, Offset until) {
+  const Offset from = partition.next_offset();
+  mark.source_epoch = -1;
+  if (const Errc code = set_mark(partition, mark); code != Errc::ok) return code;
+  const Errc filled = fill(partition, until, 0);
+  if (partition.next_offset() == from) return filled;
+  if (mark.has_copied) {
+    mark.missed += partition.next_offset() - from;
+    return set_mark(partition, mark);
+  }
+  // The partition has no record to protect, so its log start offset needs no delay.
+  const auto index = proposals_.set_log_start(partition.id(), partition.next_offset());
+  if (index) last_ = *index;
+  return filled;
+}
+
+// The mark comes first, because a mark with an older epoch than the last batch would look like a divergence.
+Errc Mirroring::append_batches(Partition& partition, MirrorMark mark, const CopyChange& change) {
+  mark.source_epoch = change.source_epoch;
+  mark.has_copied = true;
+  Errc code = set_mark(partition, mark);
+  wire::BatchIterator batches(change.batches);
+  for (auto batch = batches.next(); batch && code == Errc::ok; batch = batches.next())
+    code = append(partition, batch->bytes(), ReplicatedLog::For::producers);
+  return code;
+}
+
+Errc Mirroring::follow_log_start(Partition& partition, MirrorMark mark, const CopyChange& change) {
+  const WallMs now = group_.context.time();
+  std::vector<MirrorMark::LogStart>& starts = mark.log_starts;
+  // A log start offset beyond the end would delete later records.
+  const Offset seen = std::min(change.log_start, partition.high_watermark());
+  const bool is_new = starts.empty()
+                          ? seen > partition.log_start_offset()
+                          : seen > starts.back().offset &&
+                                now - starts.back().seen_at >= change.delete_delay_ms / kLogStartsPerDelay;
+  if (is_new) starts.push_back({seen, now});
+  const auto waiting = std::ranges::find_if(
+      starts, [&](const MirrorMark::LogStart& each) { return now - each.seen_at < change.delete_delay_ms; });
+  if (waiting != starts.begin()) {
+    const auto index = proposals_.set_log_start(partition.id(), std::prev(waiting)->offset);
+    if (!index) return index.error();
+    last_ = *index;
+    starts.erase(starts.begin(), waiting);
+  }
+  return set_mark(partition, mark);
+}
+
+}  // namespace esc::replica
