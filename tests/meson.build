@@ -79,7 +79,7 @@ test_esctl = executable('test_esctl', test_sources,
                               '../tools/esctl/password.cpp', '../tools/esctl/secure_folder.cpp', '../tools/esctl/secure_plan.cpp',
                               '../tools/esctl/line_reader.cpp', '../tools/esctl/offsets_file.cpp', '../tools/esctl/record_format.cpp',
                               '../tools/esctl/record_input.cpp', '../tools/esctl/record_output.cpp',
-                              '../tools/esctl/table.cpp', '../tools/esctl/terminal.cpp'),
+                              '../tools/esctl/mirror_checks.cpp', '../tools/esctl/table.cpp', '../tools/esctl/terminal.cpp'),
                         include_directories: include_directories('../tools/esctl'),
                         dependencies: [libraries['client'], libraries['json'], dep_fmt, dep_gtest, threads], override_options: quickly_built)
 test('esctl', test_esctl, protocol: 'gtest', suite: 'unit')

@@ -128,10 +128,10 @@ std::string_view& program_client_id() {
   return id;
 }
 
-client::ClientProgram speaker() {
+client::ClientProgram speaker(const client::Access* access) {
   return {.client_id = program_client_id(),
           .explain = explain,
-          .access = &client::program_access(),
+          .access = access,
           .request_bytes_max = client::kMessageBytesMax};
 }
 
@@ -144,16 +144,25 @@ ScopedAccess::~ScopedAccess() {
   client::program_access() = std::move(before_);
 }
 
+Result<client::Access> read_source_access(const std::string& path) {
+  if (path.empty()) return {};
+  auto file = client::read_access(path);
+  if (!file) return std::unexpected(file.error());
+  for (const std::string& warning : client::warnings_of(*file, path))
+    fmt::print(stderr, "esctl: {}\n", warning);
+  return std::move(file->access);
+}
+
 void set_client_id(std::string_view id) {
   program_client_id() = id;
 }
 
-Result<Client> connect_to(const std::string& address, Deadline deadline) {
-  return Client::connect(address, speaker(), deadline, deadline);
+Result<Client> connect_to(const std::string& address, Deadline deadline, const client::Access* access) {
+  return Client::connect(address, speaker(access), deadline, deadline);
 }
 
-client::BlockingCluster cluster_at(Bootstrap bootstrap) {
-  return {std::move(bootstrap), speaker()};
+client::BlockingCluster cluster_at(Bootstrap bootstrap, const client::Access* access) {
+  return {std::move(bootstrap), speaker(access)};
 }
 
 }  // namespace esc::esctl

@@ -27,14 +27,19 @@ class ScopedAccess {
   client::Access before_;
 };
 
+// Reads the properties file for a second cluster, and prints its warnings. An empty path selects plaintext.
+[[nodiscard]] Result<client::Access> read_source_access(const std::string& path);
+
 // Sets the client id of all later connections. The text must outlive them.
 void set_client_id(std::string_view id);
 
-// `address` is HOST:PORT, [IPV6]:PORT, or the path of a Unix socket.
-[[nodiscard]] Result<Client> connect_to(const std::string& address, Deadline deadline);
+// `address` is HOST:PORT, [IPV6]:PORT, or the path of a Unix socket. `access` must outlive the connection.
+[[nodiscard]] Result<Client> connect_to(const std::string& address, Deadline deadline,
+                                        const client::Access* access = &client::program_access());
 
 // The addresses of the bootstrap servers.
 using Bootstrap = std::vector<std::string>;
-[[nodiscard]] client::BlockingCluster cluster_at(Bootstrap bootstrap);
+[[nodiscard]] client::BlockingCluster cluster_at(Bootstrap bootstrap,
+                                                 const client::Access* access = &client::program_access());
 
 }  // namespace esc::esctl

@@ -59,6 +59,7 @@ void add_transaction(CLI::App& root, const Options& options, Command& chosen);
 void add_secure(CLI::App& root, Options& options, Command& chosen);
 void add_user(CLI::App& root, Options& options, Command& chosen);
 void add_acl(CLI::App& root, Options& options, Command& chosen);
+void add_mirror(CLI::App& root, Options& options, Command& chosen);
 void add_quota(CLI::App& root, Options& options, Command& chosen);
 
 }  // namespace esc::esctl

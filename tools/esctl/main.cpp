@@ -28,7 +28,7 @@ EXIT CODES
   0  success
   1  failure: the server rejected the request, the connection failed, or corruption was found
   2  usage: the command line is invalid
-  3  not found: no such topic, directory, consumer group, transactional id, node, user, ACL, quota or context
+  3  not found: no such topic, directory, consumer group, transactional id, node, user, ACL, quota, mirror or context
   5  timeout: no response within --timeout
   10 degraded: writes succeed, but a node is down, lagging or impaired (cluster status, dev status)
   11 unhealthy: a Raft group does not accept writes (cluster status, dev status)
@@ -52,6 +52,7 @@ EXAMPLES
   esctl user create alice --generate
   esctl acl allow alice consume --topic orders --group billing
   esctl quota set --user alice producer_byte_rate=1MB
+  esctl mirror create old --from kafka-1:9092
   sudo esctl secure
   esctl cluster upgrade
   esctl debug bundle
@@ -161,6 +162,7 @@ int run(int argc, char** argv) {
   add_user(app, options, chosen);
   add_acl(app, options, chosen);
   add_quota(app, options, chosen);
+  add_mirror(app, options, chosen);
   add_secure(app, options, chosen);
   add_context(app, options, chosen);
   add_debug(app, options, chosen);

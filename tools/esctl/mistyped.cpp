@@ -20,7 +20,7 @@ namespace {
 // The commands that change nothing unless an option asks for it. Any other command counts as a change.
 constexpr auto kReadingCommands =
     std::to_array<std::string_view>({"list", "describe", "consume", "lag", "status", "show", "disk", "slow",
-                                     "upgrade", "dump", "help", "version", "completion"});
+                                     "upgrade", "verify", "dump", "help", "version", "completion"});
 
 // Words from other tools, and the reading commands that they stand for.
 constexpr auto kReadingSynonyms =

@@ -33,6 +33,18 @@ void RecordFetcher::keep_only(const PartitionSet& partitions) {
     links_.clear();
 }
 
+void RecordFetcher::switch_to(const TopicPartition& partition, std::int64_t first, std::int64_t end,
+                              const TopicMap& topic) {
+  std::erase_if(links_, [](const auto& each) { return each.second.response_due.has_value(); });
+  cursors_.clear();
+  out_of_range_.clear();
+  add(partition, first, end);
+  topic_ids_[partition.topic] = topic.topic_id;
+  topic_names_[topic.topic_id] = partition.topic;
+  if (const client::Node* const leader = topic.leader(partition.index))
+    cursors_[partition].leader = leader->address;
+}
+
 bool RecordFetcher::at_end() const {
   return std::ranges::all_of(cursors_, [](const auto& each) { return each.second.next >= each.second.end; });
 }
@@ -106,7 +118,7 @@ void RecordFetcher::send_fetches() {
 Status RecordFetcher::send_fetch(const std::string& address, std::vector<Cursors::const_pointer> partitions) {
   session_.renew();
   if (!links_.contains(address)) {
-    auto opened = connect_to(address, session_.request_deadline());
+    auto opened = session_.connect(address);
     if (!opened) return std::unexpected(opened.error());
     links_.emplace(address, LeaderLink{std::move(*opened)});
   }

@@ -33,6 +33,10 @@ class RecordFetcher {
   // Reads the partition from `first` up to, but not including, `end`.
   void add(const TopicPartition& partition, std::int64_t first, std::int64_t end);
   void keep_only(const PartitionSet& partitions);
+  // Replaces all partitions with this one. It keeps idle connections and starts with the leader in `topic`,
+  // so reading many partitions in turn needs no additional requests.
+  void switch_to(const TopicPartition& partition, std::int64_t first, std::int64_t end,
+                 const TopicMap& topic);
   [[nodiscard]] bool has(const TopicPartition& partition) const { return cursors_.contains(partition); }
   [[nodiscard]] bool at_end() const;
 

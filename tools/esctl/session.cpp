@@ -18,8 +18,11 @@ constexpr int kRequestsPerTimeout = 3;
 
 }  // namespace
 
-Session::Session(Bootstrap bootstrap, Duration timeout)
-    : cluster_(cluster_at(std::move(bootstrap))), timeout_(timeout), request_timeout_(timeout) {
+Session::Session(Bootstrap bootstrap, Duration timeout, const client::Access* access)
+    : access_(access),
+      cluster_(cluster_at(std::move(bootstrap), access)),
+      timeout_(timeout),
+      request_timeout_(timeout) {
   renew();
 }
 
@@ -64,10 +67,14 @@ void Session::change_node() {
   for (const std::string& address : avoided) avoid(address);
 }
 
+Result<Client> Session::connect(const std::string& address) const {
+  return connect_to(address, request_deadline(), access_);
+}
+
 Result<Client*> Session::node(const std::string& address) {
   auto found = connections_.find(address);
   if (found == connections_.end() || found->second.socket() == nullptr) {
-    auto opened = connect_to(address, request_deadline());
+    auto opened = connect(address);
     if (!opened) {
       avoid(address);
       return std::unexpected(opened.error());

@@ -18,8 +18,8 @@ class Session {
  public:
   using Duration = Deadline::duration;
 
-  // All operations share one deadline, which is `timeout` from now.
-  Session(Bootstrap bootstrap, Duration timeout);
+  // All operations share one deadline, which is `timeout` from now. `access` must outlive the session.
+  Session(Bootstrap bootstrap, Duration timeout, const client::Access* access = &client::program_access());
   // Limits each request to a part of the timeout, which leaves time to replace a node that hangs. All
   // requests must then be idempotent.
   void limit_request_time();
@@ -46,6 +46,8 @@ class Session {
     return result;
   }
 
+  // Opens a connection that the caller owns.
+  [[nodiscard]] Result<Client> connect(const std::string& address) const;
   // These functions return a shared connection, which is valid until the next retry or avoid().
   [[nodiscard]] Result<Client*> node(const std::string& address);
   [[nodiscard]] Result<Client*> any();
@@ -63,6 +65,7 @@ class Session {
   // Waits before a retry. Returns false if there must be no retry.
   [[nodiscard]] bool back_off(int failures);
 
+  const client::Access* access_;
   client::BlockingCluster cluster_;
   std::map<std::string, Client> connections_;  // by address
   std::string any_address_;

@@ -91,15 +91,9 @@ Result<std::set<std::string>> locked_users(Client& source) {
 }
 
 Result<ImportSource> read_source(const Options& options, const UserImportOptions& from) {
-  client::Access access;
-  if (!from.command_config.empty()) {
-    auto file = client::read_access(from.command_config);
-    if (!file) return std::unexpected(file.error());
-    for (const std::string& warning : client::warnings_of(*file, from.command_config))
-      fmt::print(stderr, "esctl: {}\n", warning);
-    access = std::move(file->access);
-  }
-  const ScopedAccess for_kafka(std::move(access));
+  auto access = read_source_access(from.command_config);
+  if (!access) return std::unexpected(access.error());
+  const ScopedAccess for_kafka(std::move(*access));
   auto kafka = cluster_at(client::addresses_in(from.bootstrap)).any(options.deadline());
   if (!kafka) return std::unexpected(kafka.error());
   const auto users = kafka->call<wire::DescribeUserScramCredentialsResponse>(

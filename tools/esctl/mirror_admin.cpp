@@ -1,0 +1,788 @@
+#include "mirror_admin.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <ctime>
+#include <future>
+#include <thread>
+#include <utility>
+
+#include "administrator.h"
+#include "esc/base/moment.h"
+#include "esc/base/wall_clock.h"
+#include "esc/wire/api/describe_nodes.h"
+#include "esc/wire/api/list_offsets.h"
+#include "json.h"
+#include "offsets_client.h"
+#include "table.h"
+
+namespace esc::esctl {
+
+namespace {
+
+using Clock = std::chrono::steady_clock;
+using MirrorProgressReply = Reply<wire::MirrorProgressResponse>;
+
+// A longer --timeout extends these two limits.
+constexpr auto kMirrorSourceWait = std::chrono::seconds(20);
+constexpr auto kMirrorRoundWait = std::chrono::seconds(10);
+constexpr auto kMirrorNodeWait = std::chrono::seconds(3);
+constexpr auto kMirrorGoneNodeWait = std::chrono::seconds(1);
+constexpr std::size_t kMirrorNamesShown = 20;
+
+// Sleeps between polls, for 20 ms at first and at most 250 ms.
+class MirrorPollPause {
+ public:
+  // Returns false without sleeping if the deadline would pass.
+  [[nodiscard]] bool sleep(Deadline deadline) {
+    if (Clock::now() + pause_ >= deadline) return false;
+    std::this_thread::sleep_for(pause_);
+    pause_ = std::min(pause_ * 5 / 4, std::chrono::milliseconds(250));
+    return true;
+  }
+
+ private:
+  std::chrono::milliseconds pause_{20};
+};
+
+Deadline mirror_deadline(const Options& options, Clock::duration at_least) {
+  return std::max(options.deadline(), Clock::now() + at_least);
+}
+
+Result<MirrorProgressReply> mirror_progress_of(Client& node, std::string_view request_round = "") {
+  auto reply = node.call<wire::MirrorProgressResponse>(wire::MirrorProgressRequest{request_round});
+  if (!reply || reply->message.error_code == wire::ErrorCode::none) return reply;
+  return std::unexpected(server_error(request_round.empty()
+                                          ? "cannot read the progress of mirrors"
+                                          : "cannot request a round, which needs Alter on the cluster",
+                                      reply->message.error_code, ""));
+}
+
+const MirrorReport* mirror_report_in(const MirrorProgressReply& reply, std::int64_t id) {
+  const auto found = std::ranges::find(reply->mirrors, id, &MirrorReport::id);
+  return found == reply->mirrors.end() ? nullptr : &*found;
+}
+
+// Requests a round and adds it to `result`, even if it is unfinished at the deadline. Fails with a transient
+// error if the node is not the controller.
+Status run_mirror_round(Client& controller, std::int32_t node, const wire::MirrorDefinition& mirror,
+                        Deadline deadline, RequestedRounds& result) {
+  controller.set_deadline(Clock::now() + kMirrorNodeWait);
+  const auto requested = mirror_progress_of(controller, mirror.name);
+  if (!requested) return std::unexpected(requested.error());
+  for (MirrorPollPause pause;;) {
+    const bool is_last = !pause.sleep(deadline);
+    controller.set_deadline(Clock::now() + kMirrorNodeWait);
+    auto reply = mirror_progress_of(controller);
+    if (!reply) return std::unexpected(reply.error());
+    const auto metadata = metadata_of(controller, {});
+    if (!metadata) return std::unexpected(metadata.error());
+    if (metadata->message.controller_id != node) return fail(Errc::not_leader, "the controller has changed");
+    const MirrorReport* const report = mirror_report_in(*reply, mirror.id);
+    MirrorRound round = report != nullptr && report->runs_rounds ? report->round : MirrorRound{};
+    round.finished = round.finished && round.ticket >= requested->message.ticket;
+    if (!round.finished && !is_last) continue;
+    if (round.held_by.empty() && report != nullptr) round.held_by = report->source_error;
+    result.rounds.push_back(round);
+    result.replies.push_back(std::move(*reply));
+    return {};
+  }
+}
+
+std::vector<wire::String> mirror_pattern_views(const NamePatterns& patterns) {
+  return {patterns.begin(), patterns.end()};
+}
+
+Json mirror_names_json(const std::vector<std::string>& names) {
+  Json json = Json::array();
+  for (const std::string& name : names) json.push(name);
+  return json;
+}
+
+// Returns "2 topics: a, b", and abbreviates a long list.
+std::string mirror_topics_text(const std::vector<std::string>& names) {
+  std::string text = counted(names.size(), "topic");
+  for (std::size_t i = 0; i < std::min(names.size(), kMirrorNamesShown); ++i)
+    text.append(i == 0 ? ": " : ", ").append(shown(names[i]));
+  if (names.size() > kMirrorNamesShown) text += fmt::format(" and {} more", names.size() - kMirrorNamesShown);
+  return text;
+}
+
+std::string mirror_count_text(std::int64_t count, const std::string& noun) {
+  return counted(static_cast<std::size_t>(count), noun);
+}
+
+std::string mirror_lag_text(std::int64_t lag_ms) {
+  return lag_ms < 1000 ? fmt::format("{} ms", lag_ms) : duration_text(lag_ms);
+}
+
+std::string mirror_round_time_text(std::int64_t time_ms) {
+  const std::time_t seconds = time_ms / 1000;
+  std::tm utc{};
+  std::array<char, 64> text{};
+  if (::gmtime_r(&seconds, &utc) != nullptr)
+    (void)std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &utc);
+  return fmt::format("{} ago, at {}", duration_text(std::max<std::int64_t>(wall_ms() - time_ms, 0)),
+                     text.data());
+}
+
+Json mirror_obstacles_json(const std::vector<MirrorObstacle>& obstacles) {
+  Json json = Json::array();
+  for (const MirrorObstacle& each : obstacles)
+    json.push(Json::object().set("kind", each.kind).set("name", each.name).set("reason", each.reason));
+  return json;
+}
+
+std::string mirror_obstacle_text(const MirrorObstacle& obstacle) {
+  return fmt::format("{} {}: {}", obstacle.kind == "group" ? "consumer group" : obstacle.kind,
+                     shown(obstacle.name), shown(obstacle.reason));
+}
+
+std::string mirror_problem_text(const MirrorSummary::Problem& problem) {
+  const std::size_t count = problem.partitions.size();
+  std::string text = "topic " + shown(problem.topic);
+  if (count > 0)
+    text +=
+        fmt::format(", partition{} {}", count == 1 ? "" : "s",
+                    fmt::join(std::span(problem.partitions).first(std::min(count, kMirrorNamesShown)), ", "));
+  if (count > kMirrorNamesShown) text += fmt::format(" and {} more", count - kMirrorNamesShown);
+  return fmt::format("{} ({} on node {}): {}", text, problem.stopped ? "stopped" : "retrying", problem.node,
+                     shown(problem.message));
+}
+
+std::string mirror_node_error_text(const MirrorNodeError& error) {
+  return error.node < 0 ? shown(error.message) : fmt::format("node {}: {}", error.node, shown(error.message));
+}
+
+// Returns one indented line for each item. Each line begins with a newline.
+template <class Items, class Format>
+std::string mirror_item_lines(const Items& items, const Format& format) {
+  std::string text;
+  for (const auto& item : items) text.append("\n  ").append(format(item));
+  return text;
+}
+
+template <class Items, class Format>
+void print_mirror_section(std::string_view heading, const Items& items, const Format& format) {
+  if (!items.empty()) fmt::print("\n{}:{}\n", heading, mirror_item_lines(items, format));
+}
+
+// Prints the text that precedes a confirmation. With JSON output, the text goes to standard error.
+void print_mirror_warning(const Options& options, const std::string& text) {
+  fmt::print(options.output == Output::json ? stderr : stdout, "{}", text);
+  std::fflush(stdout);
+}
+
+Status confirm_mirror_change(bool confirmed, const std::string& question) {
+  if (confirmed) return {};
+  if (::isatty(STDIN_FILENO) == 0)
+    return fail(Errc::busy, "nothing was changed. To confirm without a terminal, add --yes");
+  if (!confirm_at_terminal(question)) return fail(Errc::busy, "nothing was changed");
+  return {};
+}
+
+// Sends an action that needs only the name. `done` is its past participle.
+Status change_mirror(const Options& options, MirrorClient& cluster, const std::string& name,
+                     wire::MirrorAction action, std::string_view done) {
+  const std::string_view verb = done.substr(0, done.size() - 1);
+  if (Status status = cluster.alter(action, verb, {.mirror = {.name = name}}); !status) return status;
+  if (options.output == Output::json) {
+    fmt::print("{}\n", Json::object().set("name", name).set(done, true).text());
+  } else {
+    fmt::print("Mirror {} is {}.\n", shown(name), done);
+  }
+  return {};
+}
+
+Status store_mirror(MirrorClient& cluster, const MirrorCreateOptions& wanted) {
+  const auto topics = mirror_pattern_views(wanted.topics.included);
+  const auto excluded_topics = mirror_pattern_views(wanted.topics.excluded);
+  const auto groups = mirror_pattern_views(wanted.groups.included);
+  const auto excluded_groups = mirror_pattern_views(wanted.groups.excluded);
+  return cluster.alter(wire::MirrorAction::create, "create",
+                       {.mirror = {.name = wanted.name,
+                                   .source = wanted.source,
+                                   .credentials = wanted.credentials,
+                                   .topics = topics,
+                                   .excluded_topics = excluded_topics,
+                                   .groups = groups,
+                                   .excluded_groups = excluded_groups,
+                                   .bytes_per_second = wanted.bytes_per_second,
+                                   .delete_delay_ms = wanted.delete_delay_ms},
+                        .open = wanted.open});
+}
+
+// Waits until all nodes have tried the source. `replaced_id` identifies an earlier mirror with this name,
+// which a node may still describe. The result points into `reports`.
+Result<SourceCheck> await_mirror_source(const Options& options, MirrorClient& cluster,
+                                        const std::string& name, std::int64_t replaced_id,
+                                        MirrorReports& reports) {
+  const Deadline deadline = mirror_deadline(options, kMirrorSourceWait);
+  const Deadline nodes_due = Clock::now() + kMirrorNodeWait;
+  Progress progress;
+  progress.say("Waiting for the nodes to reach the source");
+  for (MirrorPollPause pause;;) {
+    const bool is_last = !pause.sleep(deadline);
+    const auto mirror = cluster.find(name);
+    if (!mirror && mirror.error().code != Errc::not_found) return std::unexpected(mirror.error());
+    if (!mirror || mirror->definition.id == replaced_id) {
+      if (is_last) return fail(Errc::timeout, "the new mirror did not appear in the catalog");
+      continue;
+    }
+    reports = cluster.reports(mirror->definition.id);
+    SourceCheck check = check_mirror_source(reports.nodes, Clock::now() < nodes_due);
+    if (!check.is_final && !is_last) continue;
+    if (check.errors.empty()) return check;
+    return fail(Errc::invalid_argument,
+                fmt::format("cannot create mirror {}, because every node must reach the source:{}",
+                            shown(name), mirror_item_lines(check.errors, mirror_node_error_text)));
+  }
+}
+
+// Removes a mirror that could not start, and returns the reason for that.
+Status discard_mirror(MirrorClient& cluster, const std::string& name, const Error& reason) {
+  Status status = std::unexpected(reason);
+  const Status removed = cluster.alter(wire::MirrorAction::remove, "delete", {.mirror = {.name = name}});
+  if (!removed && removed.error().code != Errc::not_found) add_failure(status, removed.error());
+  return status;
+}
+
+void print_created_mirror(const Options& options, const MirrorCreateOptions& wanted,
+                          const SourceCheck& source) {
+  std::vector<std::string> topics;
+  std::vector<MirrorObstacle> obstacles;
+  for (const auto& item : source.listing->items) {
+    if (item.is_group) continue;
+    topics.emplace_back(item.name);
+    if (!item.obstacle.empty()) obstacles.push_back({"topic", topics.back(), std::string(item.obstacle)});
+  }
+  std::ranges::sort(topics);
+  if (options.output == Output::json) {
+    Json json = Json::object();
+    json.set("name", wanted.name).set("source", wanted.source).set("source_cluster_id", source.cluster_id);
+    fmt::print("{}\n", json.set("topics", mirror_names_json(topics)).text());
+    return;
+  }
+  fmt::print("Mirror {} follows cluster {} at {}.\nThe mirror sees {}.\n", shown(wanted.name),
+             shown(source.cluster_id), shown(wanted.source), mirror_topics_text(topics));
+  print_mirror_section("Obstacles", obstacles, mirror_obstacle_text);
+  fmt::print(
+      "\nThe source hides the topics and consumer groups for which the mirror's user lacks Read, Describe "
+      "and\n"
+      "DescribeConfigs, so check that nothing is missing. To see the progress, run: esctl mirror status {}\n",
+      shown(wanted.name));
+}
+
+Json mirror_status_json(const wire::MirrorDefinition& mirror, const MirrorSummary& summary) {
+  Json topics = Json::array();
+  for (const MirrorSummary::Topic& each : summary.topics) {
+    Json topic = Json::object();
+    topic.set("name", each.name).set("follows", each.follows).set("partitions", each.partitions);
+    topics.push(
+        topic.set("lag_records", each.lag_records).set("lag_ms", each.lag_ms).set("missed", each.missed));
+  }
+  Json problems = Json::array();
+  for (const MirrorSummary::Problem& each : summary.problems) {
+    Json problem = Json::object();
+    problem.set("topic", each.topic).set("partitions", json_numbers(each.partitions));
+    problems.push(problem.set("stopped", each.stopped).set("message", each.message).set("node", each.node));
+  }
+  Json source_errors = Json::array();
+  for (const MirrorNodeError& each : summary.source_errors)
+    source_errors.push(Json::object().set("node", each.node).set("message", each.message));
+  Json unreachable = Json::array();
+  for (const MirrorNodeError& each : summary.unreachable_nodes) unreachable.push(each.node);
+  Json json = Json::object();
+  json.set("name", mirror.name).set("source", mirror.source).set("source_cluster_id", mirror.cluster_id);
+  json.set("state", mirror_state_name(summary.state));
+  json.set("lag_records", summary.lag_records).set("lag_ms", summary.lag_ms).set("missed", summary.missed);
+  json.set("partitions", summary.partitions).set("unreported_partitions", summary.unreported_partitions);
+  json.set("topics", std::move(topics)).set("problems", std::move(problems));
+  json.set("source_errors", std::move(source_errors)).set("unreachable_nodes", std::move(unreachable));
+  json.set("complete_at_ms", json_or_null(summary.complete_at_ms))
+      .set("round_held_by", summary.round_held_by);
+  json.set("not_copied", mirror_obstacles_json(summary.not_copied));
+  return json.set("setting_notes", mirror_names_json(summary.setting_notes));
+}
+
+void print_mirror_topics(const MirrorSummary& summary) {
+  using enum Table::Align;
+  Table table(
+      {{"TOPIC"}, {"STATE"}, {"PARTITIONS", right}, {"LAG", right}, {"LAG TIME", right}, {"MISSED", right}});
+  for (const MirrorSummary::Topic& topic : summary.topics) {
+    const auto if_known = [&](const std::string& text) -> std::string {
+      return !topic.follows ? "-" : topic.reported_partitions == 0 ? "?" : text;
+    };
+    table.add({topic.name, topic.follows ? "following" : "promoted", std::to_string(topic.partitions),
+               if_known(std::to_string(topic.lag_records)), if_known(mirror_lag_text(topic.lag_ms)),
+               if_known(std::to_string(topic.missed))});
+  }
+  if (!table.empty()) fmt::print("\n{}", table.text());
+}
+
+void print_mirror_status(const wire::MirrorDefinition& mirror, const MirrorSummary& summary) {
+  const auto line = [](std::string_view label, std::string_view text) {
+    fmt::print("{:<12}{}\n", label, text);
+  };
+  line("Mirror:", shown(mirror.name));
+  line("State:", mirror_state_name(summary.state));
+  line("Source:", shown(mirror.source) +
+                      (mirror.cluster_id.empty() ? "" : " (cluster " + shown(mirror.cluster_id) + ")"));
+  const auto following = std::ranges::count(summary.topics, true, &MirrorSummary::Topic::follows);
+  line("Topics:", fmt::format("{} following with {}, {} promoted", following,
+                              mirror_count_text(summary.partitions, "partition"),
+                              std::ssize(summary.topics) - following));
+  if (summary.state == MirrorState::following) {
+    const bool is_unknown = summary.partitions > 0 && summary.unreported_partitions == summary.partitions;
+    line("Lag:", is_unknown ? "unknown"
+                            : mirror_count_text(summary.lag_records, "record") + ", " +
+                                  mirror_lag_text(summary.lag_ms));
+  }
+  if (summary.unreported_partitions > 0)
+    line("Unreported:",
+         mirror_count_text(summary.unreported_partitions, "partition") + " that no node reports");
+  if (summary.missed > 0)
+    line("Missed:", mirror_count_text(summary.missed, "offset") +
+                        " that the source deleted before the mirror read them");
+  if (summary.complete_at_ms >= 0)
+    line("Last round:", "began " + mirror_round_time_text(summary.complete_at_ms));
+  if (summary.complete_at_ms < 0 && summary.state == MirrorState::following)
+    line("Last round:", "no finished round is known");
+  if (!summary.round_held_by.empty()) line("Next round:", shown(summary.round_held_by));
+  print_mirror_section("Problems", summary.problems, mirror_problem_text);
+  print_mirror_section("Errors from the source", summary.source_errors, mirror_node_error_text);
+  print_mirror_section("Unreachable nodes", summary.unreachable_nodes, mirror_node_error_text);
+  print_mirror_section("Not copied", summary.not_copied, mirror_obstacle_text);
+  print_mirror_section("Topic settings", summary.setting_notes, shown);
+}
+
+struct MirrorPromotion {
+  std::vector<MirrorObstacle> obstacles{};
+  std::vector<std::string> topics{};
+  std::int64_t gap = 0;
+};
+
+Result<MirrorPromotion> plan_clean_promotion(MirrorClient& cluster, FoundMirror mirror,
+                                             const MirrorPromoteOptions& wanted) {
+  Result<RequestedRounds> requested;
+  if (mirror_state(mirror.definition) == MirrorState::following) {
+    requested = cluster.run_rounds(mirror.definition, 2);
+    if (!requested) return std::unexpected(requested.error());
+    auto current = cluster.find(wanted.name);  // the rounds may have created topics
+    if (!current) return std::unexpected(current.error());
+    mirror = std::move(*current);
+  }
+  std::vector<MirrorRound>& rounds = requested->rounds;
+  rounds.resize(2);
+  return MirrorPromotion{.obstacles = promotion_obstacles(mirror, wanted.selection, rounds[0], rounds[1]),
+                         .topics = following_topics(mirror, wanted.selection.topics)};
+}
+
+std::string forced_promotion_warning(const MirrorSummary& summary, const MirrorSelection& selection,
+                                     const MirrorPromotion& promotion) {
+  std::int64_t lag = 0;
+  std::int64_t unreported = 0;
+  for (const MirrorSummary::Topic& topic : summary.topics) {
+    if (!topic.follows || !matches_any(selection.topics, topic.name)) continue;
+    lag += topic.lag_records;
+    unreported += std::max<std::int64_t>(topic.partitions - topic.reported_partitions, 0);
+  }
+  std::string text = fmt::format("A forced promotion does not check the source. It affects {}.\n",
+                                 mirror_topics_text(promotion.topics));
+  text += summary.complete_at_ms < 0
+              ? "  - No finished round is known, so any of the source's records may be missing.\n"
+              : fmt::format("  - The last finished round began {}. Later records may be lost.\n",
+                            mirror_round_time_text(summary.complete_at_ms));
+  text += fmt::format("  - The last known lag is {}.", mirror_count_text(lag, "record"));
+  if (unreported > 0)
+    text += fmt::format(" The lag of {} is unknown.", mirror_count_text(unreported, "partition"));
+  text += "\n  - Transactions may be incomplete, and consumer groups may repeat work.\n";
+  text += fmt::format("  - Each partition skips {}.\n", mirror_count_text(promotion.gap, "offset"));
+  return text + "  - You must fence the old cluster, so that no application continues to use it.\n";
+}
+
+MirrorPromotion plan_forced_promotion(const Options& options, const MirrorClient& cluster,
+                                      const FoundMirror& mirror, const MirrorPromoteOptions& wanted) {
+  if (mirror_state(mirror.definition) == MirrorState::not_started)
+    return {.obstacles = promotion_obstacles(mirror, wanted.selection, {}, {})};
+  const MirrorSummary summary = summarize_mirror(mirror, cluster.reports(mirror.definition.id).nodes);
+  MirrorPromotion promotion{
+      .topics = following_topics(mirror, wanted.selection.topics),
+      .gap = wanted.gap.value_or(default_promotion_gap(summary, wanted.selection.topics))};
+  print_mirror_warning(options, forced_promotion_warning(summary, wanted.selection, promotion));
+  return promotion;
+}
+
+void print_mirror_promotion(const Options& options, const MirrorPromoteOptions& wanted,
+                            const MirrorPromotion& promotion) {
+  const bool promoted = promotion.obstacles.empty() && !wanted.dry_run;
+  if (options.output == Output::json) {
+    Json json = Json::object();
+    json.set("name", wanted.name)
+        .set("promoted", promoted)
+        .set("obstacles", mirror_obstacles_json(promotion.obstacles));
+    fmt::print("{}\n",
+               json.set("topics", mirror_names_json(promotion.topics)).set("gap", promotion.gap).text());
+    return;
+  }
+  if (!promotion.obstacles.empty()) {
+    fmt::print("Obstacles:{}\n", mirror_item_lines(promotion.obstacles, mirror_obstacle_text));
+    return;
+  }
+  if (promoted || !wanted.force) {
+    const std::string_view lead = promoted ? "Promoted" : "The check found no obstacle to promoting";
+    const NamePatterns& groups = wanted.selection.groups;
+    fmt::print("{} {}.\n", lead, mirror_topics_text(promotion.topics));
+    if (groups == NamePatterns{"*"}) {
+      fmt::print("{} all consumer groups.\n", lead);
+    } else if (!groups.empty()) {
+      fmt::print("{} the consumer groups that match {}.\n", lead,
+                 shown(fmt::format("{}", fmt::join(groups, ", "))));
+    }
+  }
+  if (!promoted) fmt::print("Nothing was changed.\n");
+  if (promoted && !promotion.topics.empty())
+    fmt::print("Restart the applications with the addresses of this cluster.\n");
+}
+
+Status check_no_partition_stopped(const MirrorClient& cluster, const FoundMirror& mirror) {
+  MirrorSummary summary = summarize_mirror(mirror, cluster.reports(mirror.definition.id).nodes);
+  std::erase_if(summary.problems, [](const auto& problem) { return !problem.stopped; });
+  if (summary.problems.empty()) return {};
+  return fail(
+      Errc::busy,
+      fmt::format(
+          "mirror {} was not paused, because partitions have stopped. To pause it anyway, add --force{}",
+          shown(mirror.definition.name), mirror_item_lines(summary.problems, mirror_problem_text)));
+}
+
+Status finish_round_before_pause(MirrorClient& cluster, const std::string& name) {
+  const auto mirror = cluster.find(name);
+  if (!mirror) return std::unexpected(mirror.error());
+  const MirrorState state = mirror_state(mirror->definition);
+  if (state == MirrorState::not_started)
+    return fail(Errc::busy,
+                fmt::format("mirror {} is not started; run esctl mirror create again", shown(name)));
+  if (state != MirrorState::following) return {};
+  // A stopped partition may hold the round, so this check avoids waiting for the timeout.
+  if (Status status = check_no_partition_stopped(cluster, *mirror); !status) return status;
+  const auto requested = cluster.run_rounds(mirror->definition, 1);
+  if (!requested) return std::unexpected(requested.error());
+  if (Status status = check_no_partition_stopped(cluster, *mirror); !status) return status;
+  const MirrorRound& round = requested->rounds.back();
+  if (round.finished) return {};
+  return fail(Errc::busy, fmt::format("mirror {} was not paused, because the round did not finish{}{}. To "
+                                      "wait longer, use --timeout. To pause it anyway, add --force",
+                                      shown(name), round.held_by.empty() ? "" : ": ", shown(round.held_by)));
+}
+
+// Prints the offsets that a resync destroys, and returns them as JSON.
+Result<Json> preview_mirror_resync(const Options& options, const MirrorClient& cluster,
+                                   const wire::DescribeMirrorsResponse::Topic& topic) {
+  PartitionSet partitions;
+  for (std::int32_t i = 0; i < topic.partition_count; ++i) partitions.insert({std::string(topic.name), i});
+  Session session = cluster.session();
+  const auto firsts = list_offsets(session, partitions, wire::kEarliestTimestamp);
+  if (!firsts) return std::unexpected(firsts.error());
+  const auto ends = list_offsets(session, partitions, wire::kLatestTimestamp);
+  if (!ends) return std::unexpected(ends.error());
+  Json json = Json::array();
+  Table table({{"PARTITION", Table::Align::right}, {"OFFSETS"}});
+  for (const auto& [partition, first] : *firsts) {
+    const std::int64_t end = ends->at(partition);
+    table.add(
+        {std::to_string(partition.index), first < end ? fmt::format("{} to {}", first, end - 1) : "none"});
+    json.push(Json::object().set("partition", partition.index).set("first", first).set("end", end));
+  }
+  print_mirror_warning(options,
+                       fmt::format("A resync destroys these offsets of topic {} in this cluster:\n{}Records "
+                                   "that the source no longer has are lost permanently.\n",
+                                   shown(topic.name), table.text()));
+  return json;
+}
+
+}  // namespace
+
+Result<MirrorClient> MirrorClient::open(const Options& options) {
+  auto connection = connect_as_administrator(options);
+  if (!connection) return std::unexpected(connection.error());
+  const auto kind = identify_server(*connection);
+  if (!kind) return std::unexpected(kind.error());
+  if (kind->metadata_version > 0)
+    return fail(Errc::unsupported, fmt::format("{} is an Apache Kafka broker. Run esctl mirror with the "
+                                               "address of the EventStreamCore cluster that holds the copies",
+                                               connection->address()));
+  const auto listed = connection->call<wire::DescribeNodesResponse>(wire::DescribeNodesRequest{});
+  if (!listed) return std::unexpected(listed.error());
+  if (listed->message.error_code != wire::ErrorCode::none)
+    return std::unexpected(server_error("cannot list the nodes", listed->message.error_code, ""));
+  const std::string socket = admin_socket(options);
+  MirrorClient cluster(options, std::move(*connection));
+  if (socket.empty()) cluster.listeners_ = options.addresses();
+  for (const auto& node : listed->message.nodes) {
+    const std::string address = client::address_text(node.host, node.port);
+    const bool has_socket = !socket.empty() && node.node_id == listed->message.node_id;
+    cluster.nodes_.push_back({node.node_id, has_socket ? socket : address, node.gone});
+    if (!node.gone && std::ranges::count(cluster.listeners_, address) == 0)
+      cluster.listeners_.push_back(address);
+  }
+  return cluster;
+}
+
+template <class Attempt>
+auto MirrorClient::retry(const Attempt& attempt) {
+  const Deadline deadline = options_->deadline();
+  const std::string socket = admin_socket(*options_);
+  connection_.set_deadline(deadline);
+  auto result = attempt(connection_);
+  for (MirrorPollPause pause; !result && is_transient(result.error()) && pause.sleep(deadline);) {
+    auto opened = socket.empty() ? connect_any(listeners_, deadline) : connect_to(socket, deadline);
+    if (!opened) continue;
+    connection_ = std::move(*opened);
+    result = attempt(connection_);
+  }
+  return result;
+}
+
+Result<Reply<wire::DescribeMirrorsResponse>> MirrorClient::describe() {
+  int closed = 0;
+  return retry([&](Client& node) -> Result<Reply<wire::DescribeMirrorsResponse>> {
+    auto reply = node.call<wire::DescribeMirrorsResponse>(wire::DescribeMirrorsRequest{});
+    // A server closes the connection when it receives an unknown request.
+    if (!reply && reply.error().code == Errc::closed) ++closed;
+    if (closed == 3)
+      return fail(Errc::unsupported, fmt::format("{} closes the connection, probably because its release has "
+                                                 "no mirrors. See esctl cluster upgrade",
+                                                 shown(node.address())));
+    if (!reply || reply->message.error_code == wire::ErrorCode::none) return reply;
+    return std::unexpected(server_error("cannot list the mirrors", reply->message.error_code, ""));
+  });
+}
+
+Result<FoundMirror> MirrorClient::find(const std::string& name) {
+  auto described = describe();
+  if (!described) return std::unexpected(described.error());
+  const auto reply = std::make_shared<const Reply<wire::DescribeMirrorsResponse>>(std::move(*described));
+  for (const DescribedMirror& mirror : reply->message.mirrors) {
+    if (mirror.definition.name == name) return FoundMirror{mirror, reply};
+  }
+  return fail(Errc::not_found,
+              fmt::format("there is no mirror {}. To see all mirrors, run esctl mirror list", shown(name)));
+}
+
+Status MirrorClient::alter(wire::MirrorAction action, std::string_view verb,
+                           wire::AlterMirrorRequest request) {
+  request.action = std::to_underlying(action);
+  bool is_first = true;
+  return retry([&](Client& node) -> Status {
+    const bool is_retry = !std::exchange(is_first, false);
+    const auto reply = node.call<wire::AlterMirrorResponse>(request);
+    if (!reply) return std::unexpected(reply.error());
+    const wire::ErrorCode code = reply->message.error_code;
+    const bool was_removed =
+        is_retry && action == wire::MirrorAction::remove && code == wire::ErrorCode::resource_not_found;
+    if (code == wire::ErrorCode::none || was_removed) return {};
+    return std::unexpected(server_error(fmt::format("cannot {} mirror {}", verb, request.mirror.name), code,
+                                        shown(reply->message.error_message)));
+  });
+}
+
+MirrorReports MirrorClient::reports(std::int64_t mirror_id) const {
+  std::vector<std::future<Result<MirrorProgressReply>>> running;
+  for (const Node& node : nodes_) {
+    const Deadline deadline =
+        std::min(options_->deadline(), Clock::now() + (node.gone ? kMirrorGoneNodeWait : kMirrorNodeWait));
+    running.push_back(std::async(std::launch::async, [&node, deadline]() -> Result<MirrorProgressReply> {
+      auto connection = connect_to(node.address, deadline);
+      if (!connection) return std::unexpected(connection.error());
+      return mirror_progress_of(*connection);
+    }));
+  }
+  MirrorReports result;
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    auto reply = running[i].get();
+    result.nodes.push_back({.node = nodes_[i].id, .failure = reply ? "" : reply.error().message});
+    if (!reply) continue;
+    result.replies.push_back(std::make_unique<MirrorProgressReply>(std::move(*reply)));
+    result.nodes.back().mirror = mirror_report_in(*result.replies.back(), mirror_id);
+  }
+  return result;
+}
+
+Status MirrorClient::try_rounds(const wire::MirrorDefinition& mirror, std::size_t count,
+                                RequestedRounds& result) {
+  const auto metadata = retry([](Client& node) { return metadata_of(node, {}); });
+  if (!metadata) return std::unexpected(metadata.error());
+  const auto node = std::ranges::find(nodes_, metadata->message.controller_id, &Node::id);
+  if (node == nodes_.end())
+    return fail(Errc::not_leader, "the cluster has no controller. For details, run esctl cluster status");
+  auto controller = connect_to(node->address, Clock::now() + kMirrorNodeWait);
+  if (!controller) return std::unexpected(controller.error());
+  Progress progress;
+  while (result.rounds.size() < count && (result.rounds.empty() || result.rounds.back().finished)) {
+    progress.say(fmt::format("Waiting for round {} of {}", result.rounds.size() + 1, count));
+    const Deadline deadline = mirror_deadline(*options_, kMirrorRoundWait);
+    if (Status status = run_mirror_round(*controller, node->id, mirror, deadline, result); !status)
+      return status;
+  }
+  return {};
+}
+
+Result<RequestedRounds> MirrorClient::run_rounds(const wire::MirrorDefinition& mirror, std::size_t count) {
+  std::optional<Deadline> retries_end;  // counts from the first failure
+  for (MirrorPollPause pause;;) {
+    RequestedRounds result;
+    const Status status = try_rounds(mirror, count, result);
+    if (status) return result;
+    if (!retries_end) retries_end = mirror_deadline(*options_, kMirrorRoundWait);
+    if (!is_transient(status.error()) || !pause.sleep(*retries_end)) return std::unexpected(status.error());
+  }
+}
+
+Session MirrorClient::session() const {
+  return {listeners_, std::chrono::milliseconds(options_->timeout_ms())};
+}
+
+Status mirror_create(const Options& options, const MirrorCreateOptions& wanted) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  const auto replaced = cluster->find(wanted.name);
+  if (!replaced && replaced.error().code != Errc::not_found) return std::unexpected(replaced.error());
+  if (Status status = store_mirror(*cluster, wanted); !status) return status;
+  MirrorReports reports;
+  const auto source =
+      await_mirror_source(options, *cluster, wanted.name, replaced ? replaced->definition.id : -1, reports);
+  if (!source) return discard_mirror(*cluster, wanted.name, source.error());
+  Status started = cluster->alter(wire::MirrorAction::start, "start",
+                                  {.mirror = {.name = wanted.name, .cluster_id = source->cluster_id}});
+  if (!started && !is_transient(started.error()))
+    return discard_mirror(*cluster, wanted.name, started.error());
+  if (!started) started.error().message += ". The mirror may have started; to check, run esctl mirror list";
+  if (started) print_created_mirror(options, wanted, *source);
+  return started;
+}
+
+Status mirror_list(const Options& options) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  const auto reply = cluster->describe();
+  if (!reply) return std::unexpected(reply.error());
+  Json list = Json::array();
+  Table table({{"MIRROR"},
+               {"SOURCE"},
+               {"STATE"},
+               {"TOPICS", Table::Align::right},
+               {"FOLLOWING", Table::Align::right}});
+  for (const DescribedMirror& mirror : reply->message.mirrors) {
+    const wire::MirrorDefinition& definition = mirror.definition;
+    const std::string state(mirror_state_name(mirror_state(definition)));
+    const auto following =
+        std::ranges::count(mirror.topics, true, &wire::DescribeMirrorsResponse::Topic::follows);
+    table.add({std::string(definition.name), std::string(definition.source), state,
+               std::to_string(mirror.topics.size()), std::to_string(following)});
+    Json json = Json::object();
+    json.set("name", definition.name).set("source", definition.source).set("state", state);
+    list.push(json.set("topics", mirror.topics.size()).set("following", following));
+  }
+  fmt::print("{}", options.output == Output::json ? list.text() + "\n"
+                   : table.empty()                ? "No mirrors.\n"
+                                                  : table.text());
+  return {};
+}
+
+Status mirror_status(const Options& options, const std::string& name, bool shows_topics) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  const auto mirror = cluster->find(name);
+  if (!mirror) return std::unexpected(mirror.error());
+  const MirrorSummary summary = summarize_mirror(*mirror, cluster->reports(mirror->definition.id).nodes);
+  if (options.output == Output::json) {
+    fmt::print("{}\n", mirror_status_json(mirror->definition, summary).text());
+    return {};
+  }
+  print_mirror_status(mirror->definition, summary);
+  if (shows_topics) print_mirror_topics(summary);
+  return {};
+}
+
+Status mirror_promote(const Options& options, const MirrorPromoteOptions& wanted) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  const auto mirror = cluster->find(wanted.name);
+  if (!mirror) return std::unexpected(mirror.error());
+  const Result<MirrorPromotion> promotion = wanted.force
+                                                ? plan_forced_promotion(options, *cluster, *mirror, wanted)
+                                                : plan_clean_promotion(*cluster, *mirror, wanted);
+  if (!promotion) return std::unexpected(promotion.error());
+  if (promotion->obstacles.empty() && !wanted.dry_run) {
+    const std::string question = fmt::format("Force the promotion of mirror {}?", shown(wanted.name));
+    if (Status status = confirm_mirror_change(!wanted.force || wanted.confirmed, question); !status)
+      return status;
+    const auto topics = mirror_pattern_views(wanted.selection.topics);
+    const auto groups = mirror_pattern_views(wanted.selection.groups);
+    const wire::AlterMirrorRequest request{
+        .mirror = {.name = wanted.name, .topics = topics, .groups = groups},
+        .gap = promotion->gap,
+        .keep = wanted.keep};
+    if (Status status = cluster->alter(wire::MirrorAction::promote, "promote", request); !status)
+      return status;
+  }
+  print_mirror_promotion(options, wanted, *promotion);
+  if (promotion->obstacles.empty()) return {};
+  return fail(Errc::busy, fmt::format("the promotion of mirror {} has {}, so nothing was changed",
+                                      shown(wanted.name), counted(promotion->obstacles.size(), "obstacle")));
+}
+
+Status mirror_pause(const Options& options, const std::string& name, bool force) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  if (Status status = force ? Status() : finish_round_before_pause(*cluster, name); !status) return status;
+  return change_mirror(options, *cluster, name, wire::MirrorAction::pause, "paused");
+}
+
+Status mirror_resume(const Options& options, const std::string& name) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  return change_mirror(options, *cluster, name, wire::MirrorAction::resume, "resumed");
+}
+
+Status mirror_delete(const Options& options, const std::string& name) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  return change_mirror(options, *cluster, name, wire::MirrorAction::remove, "deleted");
+}
+
+Status mirror_resync(const Options& options, const MirrorResyncOptions& wanted) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  const auto mirror = cluster->find(wanted.name);
+  if (!mirror) return std::unexpected(mirror.error());
+  const auto topic =
+      std::ranges::find(mirror->topics, wanted.topic, &wire::DescribeMirrorsResponse::Topic::name);
+  if (topic == mirror->topics.end())
+    return fail(Errc::not_found,
+                fmt::format("mirror {} has no topic {}", shown(wanted.name), shown(wanted.topic)));
+  if (!topic->follows)
+    return fail(Errc::invalid_argument, fmt::format("topic {} is promoted and no longer follows mirror {}",
+                                                    shown(wanted.topic), shown(wanted.name)));
+  auto partitions = preview_mirror_resync(options, *cluster, *topic);
+  if (!partitions) return std::unexpected(partitions.error());
+  const std::string question = fmt::format("Delete the copy of topic {}?", shown(wanted.topic));
+  if (Status status = confirm_mirror_change(wanted.confirmed, question); !status) return status;
+  const wire::AlterMirrorRequest request{.mirror = {.name = wanted.name}, .topic_id = topic->id};
+  if (Status status = cluster->alter(wire::MirrorAction::resync, "resync", request); !status) return status;
+  if (options.output == Output::json) {
+    Json json = Json::object();
+    json.set("name", wanted.name).set("topic", wanted.topic);
+    fmt::print("{}\n", json.set("partitions", std::move(*partitions)).text());
+  } else {
+    fmt::print("Deleted the copy of topic {}. Mirror {} copies it again if the source has it.\n",
+               shown(wanted.topic), shown(wanted.name));
+  }
+  return {};
+}
+
+}  // namespace esc::esctl
