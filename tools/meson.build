@@ -14,7 +14,7 @@ esctl_sources += files(
   'esctl/forecast.cpp', 'esctl/group_client.cpp', 'esctl/group_delete.cpp', 'esctl/group_line.cpp', 'esctl/group_list.cpp',
   'esctl/group_members.cpp', 'esctl/group_membership.cpp', 'esctl/group_reset.cpp', 'esctl/group_view.cpp', 'esctl/help_line.cpp',
   'esctl/interruption.cpp', 'esctl/json.cpp', 'esctl/leader_admin.cpp', 'esctl/line_reader.cpp', 'esctl/local_cluster.cpp',
-  'esctl/local_line.cpp', 'esctl/main.cpp', 'esctl/mirror_admin.cpp', 'esctl/mirror_checks.cpp', 'esctl/mirror_line.cpp',
+  'esctl/local_line.cpp', 'esctl/main.cpp', 'esctl/mirror_admin.cpp', 'esctl/mirror_checks.cpp', 'esctl/mirror_client.cpp', 'esctl/mirror_line.cpp',
   'esctl/mirror_verify.cpp', 'esctl/mistyped.cpp', 'esctl/name_selection.cpp', 'esctl/node_admin.cpp',
   'esctl/node_diagnostics.cpp', 'esctl/node_line.cpp', 'esctl/node_status.cpp', 'esctl/offsets_client.cpp', 'esctl/offsets_file.cpp',
   'esctl/pace_view.cpp', 'esctl/password.cpp', 'esctl/places.cpp', 'esctl/ports.cpp', 'esctl/process.cpp', 'esctl/quota_admin.cpp',

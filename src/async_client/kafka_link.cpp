@@ -104,7 +104,7 @@ Task<Status> KafkaLink::open_with(const client::Access& access, std::string_view
   request_tracker_ = client::RequestTracker(client_id);
   Status status = co_await connect(time_limit);
   if (!status) {
-    status.error().message += ". Check bootstrap.servers and the broker's advertised.listeners";
+    status.error().message += ". Check the address and the broker's advertised.listeners";
     co_return status;
   }
   if (access.tls) status = co_await start_tls_with(access, time_limit);

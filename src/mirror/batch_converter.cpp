@@ -30,7 +30,7 @@ void append_fillers(std::int64_t from, std::int64_t until, WallMs timestamp, std
 // Returns null if the batch can be copied.
 const char* defect_of(wire::BatchView batch, std::int64_t end) {
   if (!batch.crc_valid()) return "has a wrong checksum";
-  if (batch.size() > kBatchBytesMax) return "is larger than 32 MiB";
+  if (batch.size() > kBatchBytesMax) return "is larger than 64 MiB";
   const bool is_valid = batch.base_offset() >= 0 && batch.base_offset() - end <= kGapMax &&
                         batch.last_offset_delta() >= 0 && batch.last_offset_delta() <= kSpanMax &&
                         batch.record_count() >= 0 && batch.record_count() - 1 <= batch.last_offset_delta() &&

@@ -12,7 +12,7 @@
 
 namespace esc::mirror {
 
-inline constexpr std::size_t kBatchBytesMax = 32 * kMiB;
+inline constexpr std::size_t kBatchBytesMax = 64 * kMiB;
 // The largest gap that a mirror fills. It takes 32,768 fillers.
 inline constexpr std::int64_t kGapMax = std::int64_t{1} << 44;
 

@@ -35,6 +35,11 @@ void PartitionCopy::route(std::int32_t leader_epoch) {
   phase_ = Phase::unchecked;
 }
 
+void PartitionCopy::uncheck() {
+  complete_at_ = complete_at();
+  phase_ = std::min(phase_, Phase::unchecked);
+}
+
 void PartitionCopy::pass_check() {
   doubted_since_.reset();
   if (phase_ == Phase::unchecked) phase_ = Phase::fetching;

@@ -38,7 +38,7 @@ class PartitionCopy {
   void load(const wire::DescribeMirrorsResponse::Partition& described);
   void route(std::int32_t leader_epoch);
   // These two have no effect unless a Fetcher owns the partition.
-  void uncheck() { phase_ = std::min(phase_, Phase::unchecked); }
+  void uncheck();
   void pass_check();
   // Takes the partition from its Fetcher, because this node no longer copies it.
   void drop() { phase_ = Phase::unloaded; }

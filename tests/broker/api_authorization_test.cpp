@@ -8,6 +8,9 @@
 #include "esc/wire/api/alter_partition_reassignments.h"
 #include "esc/wire/api/consumer_group_describe.h"
 #include "esc/wire/api/consumer_group_heartbeat.h"
+#include "esc/wire/api/copy_offsets.h"
+#include "esc/wire/api/copy_records.h"
+#include "esc/wire/api/copy_topics.h"
 #include "esc/wire/api/create_partitions.h"
 #include "esc/wire/api/delete_acls.h"
 #include "esc/wire/api/delete_groups.h"
@@ -19,6 +22,7 @@
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/describe_groups.h"
 #include "esc/wire/api/describe_log_dirs.h"
+#include "esc/wire/api/describe_mirrors.h"
 #include "esc/wire/api/describe_nodes.h"
 #include "esc/wire/api/describe_producers.h"
 #include "esc/wire/api/describe_quorum.h"
@@ -41,6 +45,7 @@
 #include "esc/wire/api/list_offsets.h"
 #include "esc/wire/api/list_partition_reassignments.h"
 #include "esc/wire/api/metadata.h"
+#include "esc/wire/api/mirror_progress.h"
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/node_status.h"
 #include "esc/wire/api/offset_commit.h"
@@ -428,6 +433,12 @@ std::vector<Without> EachApi::of_cluster() {
   add(ApiKey::list_partition_reassignments, describe,
       plain<wire::ListPartitionReassignmentsResponse>(wire::ListPartitionReassignmentsRequest{}, 0));
   add(ApiKey::node_status, describe, plain<wire::NodeStatusResponse>(wire::NodeStatusRequest{}, 0));
+  add(ApiKey::describe_mirrors, describe,
+      plain<wire::DescribeMirrorsResponse>(wire::DescribeMirrorsRequest{}, 0));
+  add(ApiKey::mirror_progress, describe,
+      plain<wire::MirrorProgressResponse>(wire::MirrorProgressRequest{}, 0));
+  add(ApiKey::mirror_progress, alter,
+      plain<wire::MirrorProgressResponse>(wire::MirrorProgressRequest{"m"}, 0));
   add(ApiKey::upgrade, describe, plain<wire::UpgradeResponse>(wire::UpgradeRequest{}, 0));
   add(ApiKey::describe_client_quotas, describe_configs,
       plain<wire::DescribeClientQuotasResponse>(wire::DescribeClientQuotasRequest{}, 1));
@@ -462,14 +473,26 @@ std::vector<Without> EachApi::of_cluster() {
   return needs;
 }
 
+TEST_F(EachApi, no_acl_lets_a_client_change_mirrors_or_their_copies) {
+  switch_on();
+  allow_everything();
+  constexpr ErrorCode kDenied = ErrorCode::cluster_authorization_failed;
+  EXPECT_EQ(plain<wire::AlterMirrorResponse>(wire::AlterMirrorRequest{}, 0)(), kDenied);
+  EXPECT_EQ(plain<wire::CopyTopicsResponse>(wire::CopyTopicsRequest{}, 0)(), kDenied);
+  EXPECT_EQ(plain<wire::CopyRecordsResponse>(wire::CopyRecordsRequest{}, 0)(), kDenied);
+  EXPECT_EQ(plain<wire::CopyOffsetsResponse>(wire::CopyOffsetsRequest{}, 0)(), kDenied);
+}
+
 TEST_F(EachApi, is_refused_without_its_right) {
   switch_on();
   allow_everything();
-  // These APIs are open to all clients, filter their results, or are only for administrators.
+  // These APIs are open to all clients, filter their results, or are only for administrators or nodes.
   std::set<ApiKey> seen = {ApiKey::api_versions,      ApiKey::sasl_handshake,
                            ApiKey::sasl_authenticate, ApiKey::describe_cluster,
                            ApiKey::list_groups,       ApiKey::list_transactions,
-                           ApiKey::alter_user,        ApiKey::alter_user_scram_credentials};
+                           ApiKey::alter_user,        ApiKey::alter_user_scram_credentials,
+                           ApiKey::alter_mirror,      ApiKey::copy_topics,
+                           ApiKey::copy_records,      ApiKey::copy_offsets};
   for (const auto& some : {of_topics(), of_groups(), of_transactions(), of_settings(), of_cluster()}) {
     for (const Without& each : some) {
       SCOPED_TRACE(wire::api_info(each.api).name);

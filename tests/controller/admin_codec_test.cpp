@@ -13,7 +13,7 @@ namespace {
 using Operation = catalog::ConfigChange::Operation;
 
 // The number of admin request layouts added since feature level 3.
-constexpr std::size_t kOwnLayouts = 7;
+constexpr std::size_t kOwnLayouts = 9;
 
 // The layout that released nodes read and write: docs/formats/peer.md.
 struct Layout {
@@ -175,7 +175,8 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
       {catalog::MoveReplicas{.group = RaftGroupId(2), .nodes = {NodeId(5), NodeId(4), NodeId(1)}}, move},
       {catalog::SplitRaftGroup{RaftGroupId(1), RaftGroupId(4), {"t"}}, split},
       {catalog::ChangeUser{.name = "u", .groups_removed = {"a"}, .groups_added = {"b"}}, groups}};
-  ASSERT_EQ(admin_requests.size(), kOwnLayouts + 1) << "ChangeUser has two";
+  ASSERT_EQ(admin_requests.size(), kOwnLayouts + 1 - 2)
+      << "ChangeUser has two, and mirrors have their own test";
   for (const auto& [asked, bytes] : admin_requests) {
     std::vector<std::byte> sent;
     ByteWriter into(sent);
@@ -190,6 +191,26 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
       ByteReader cut(sent);
       EXPECT_FALSE(decode_admin_request(cut).has_value()) << sent.size();
     }
+  }
+}
+
+TEST(OrderCodec, the_requests_of_mirrors_keep_every_field) {
+  const catalog::ChangeMirror change{
+      .action = wire::MirrorAction::promote,
+      .mirror = {"m", Index(3), "h:1", "file", "cluster", {{"a*"}, {"ab"}}, {{"g*"}, {"gh"}}, 5, 6, true},
+      .open = true,
+      .promotion = {{"a"}, {"g"}, 7, true},
+      .topic = {std::byte{8}}};
+  const catalog::CopyTopic copy{"m", "t", {std::byte{9}}, 4, {{"retention.ms", "1"}}};
+  for (const auto& [asked, kind] : {std::pair<catalog::CatalogRequest::Asked, int>(change, 16), {copy, 17}}) {
+    std::vector<std::byte> sent;
+    ByteWriter into(sent);
+    encode(asked, into);
+    EXPECT_EQ(static_cast<int>(sent.front()), kind);
+    ByteReader reader(sent);
+    const auto got = decode_admin_request(reader);
+    ASSERT_TRUE(got.has_value() && reader.at_end());
+    EXPECT_EQ(got->asked, asked);
   }
 }
 

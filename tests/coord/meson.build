@@ -1,1 +1,1 @@
-test_sources = files('saved_changes_test.cpp', 'assignor_test.cpp', 'consumer_group_test.cpp', 'group_test.cpp', 'migration_test.cpp', 'offsets_test.cpp', 'random_consumer_test.cpp', 'random_group_test.cpp', 'staged_offsets_test.cpp')
+test_sources = files('saved_changes_test.cpp', 'assignor_test.cpp', 'consumer_group_test.cpp', 'copied_groups_test.cpp', 'group_test.cpp', 'migration_test.cpp', 'offsets_test.cpp', 'random_consumer_test.cpp', 'random_group_test.cpp', 'staged_offsets_test.cpp')

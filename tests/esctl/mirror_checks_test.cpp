@@ -70,6 +70,10 @@ TEST_F(MirrorChecks, unlisted_topics_and_patterns_without_a_match_are_obstacles)
 TEST_F(MirrorChecks, a_clean_promotion_needs_a_running_mirror_and_finished_rounds) {
   const auto held = promotion_obstacles(mirror_, {}, {.finished = true}, {.held_by = "a-0 lags"});
   EXPECT_EQ(held, (std::vector<MirrorObstacle>{{"mirror", "m", "the round did not finish: a-0 lags"}}));
+  const std::vector<wire::MirrorProgressResponse::Item> items{
+      {.is_group = true, .name = "g", .obstacle = "busy"}};
+  EXPECT_EQ(promotion_obstacles(mirror_, {.groups = {"*"}}, {.items = items}, {}).back(),
+            (MirrorObstacle{"group", "g", "busy"}));
   mirror_.definition.paused = true;
   EXPECT_EQ(obstacles(items_, items_), MirrorTexts{"mirror m"});
   mirror_.definition = {.name = "m"};

@@ -3,6 +3,7 @@
 if get_option('fuzz')
   fuzz_targets = {
     'admin_relay_fuzz': ['broker', 'sim'],
+    'batch_converter_fuzz': 'mirror',
     'catalog_transfer_fuzz': 'catalog',
     'certificate_fuzz': 'auth',
     'checkpoint_fuzz': 'replica',

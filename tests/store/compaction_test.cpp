@@ -2,6 +2,7 @@
 #include <set>
 
 #include "../../src/store/batch_cleaner.h"
+#include "esc/wire/filler.h"
 #include "keyed.h"
 
 namespace esc::store::testing {
@@ -554,6 +555,47 @@ TEST(BatchCleanerTest, a_batch_that_would_grow_too_large_is_cut_in_two) {
   }
   EXPECT_EQ(next, Offset(1100));
   EXPECT_GE(batches, 2);
+}
+
+// A mirror extends batches backward. Two passes must not extend one of them beyond 2^31 offsets.
+TEST(BatchCleanerTest, batches_of_a_mirror_stay_within_their_range) {
+  constexpr std::int64_t kWide = wire::kFilledOffsetsMax;
+  std::vector<std::byte> log;
+  std::int64_t end = 0;
+  const auto add = [&](const char* key, std::int64_t span) {
+    const TestBatch one = make_keyed_batch(Offset(end + span - 1), {{key, "v", kNow}}, wire::Codec::none);
+    const wire::BatchView view = *wire::BatchView::parse(one.bytes);
+    std::array<std::byte, 256> out{};
+    const wire::BatchRewrite range{.base_offset = std::exchange(end, end + span),
+                                   .last_offset = view.last_offset()};
+    std::ranges::copy(
+        *wire::rewrite_batch(view, view.payload(), std::array<std::uint8_t, 1>{1}, range, {.out = out}),
+        std::back_inserter(log));
+  };
+  const auto compact = [&] {
+    BatchCleaner cleaner({.map_bytes = kMiB, .keys_max = 100});
+    for (wire::BatchIterator all(log); const auto each = all.next();)
+      ASSERT_TRUE(cleaner.note(*each).value_or(false));
+    for (wire::BatchIterator all(log); const auto each = all.next();)
+      ASSERT_EQ(cleaner.clean(*each, all.rest().empty()), Errc::ok);
+    const ByteView cleaned = cleaner.take();
+    log.assign(cleaned.begin(), cleaned.end());
+  };
+  for (const auto& [key, span] : {std::pair("a", kWide),
+                                  {"b", kWide},
+                                  {"k", 1},
+                                  {"x", kWide},
+                                  {"x", kWide - 1},
+                                  {"x", kWide},
+                                  {"x", 1}})
+    add(key, span);
+  compact();
+  add("a", 1);
+  add("b", 1);
+  compact();
+  EXPECT_EQ(
+      std::ranges::count_if(records_of(log), [](const KeyedRecord& each) { return each.value.has_value(); }),
+      4);
 }
 
 TEST(BatchCleanerTest, a_gap_that_a_batch_could_not_span_gets_a_mark) {

@@ -192,9 +192,16 @@ std::vector<MirrorObstacle> promotion_obstacles(const DescribedMirror& mirror,
   for (const MirrorRound* round : {&first, &second}) {
     // A promoted mirror has no rounds.
     if (round->finished || state == MirrorState::promoted) continue;
-    return {
+    std::vector<MirrorObstacle> obstacles{
         {"mirror", name,
          "the round did not finish" + (round->held_by.empty() ? "" : ": " + std::string(round->held_by))}};
+    for (const auto& item : round->items) {
+      if (!item.obstacle.empty() &&
+          matches_any(item.is_group ? selection.groups : selection.topics, item.name))
+        obstacles.push_back(
+            {mirror_item_kind(item.is_group), std::string(item.name), std::string(item.obstacle)});
+    }
+    return obstacles;
   }
   ItemsInRounds topics;
   ItemsInRounds groups;

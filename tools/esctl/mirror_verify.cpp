@@ -8,6 +8,7 @@
 #include "esc/wire/api/list_offsets.h"
 #include "json.h"
 #include "mirror_admin.h"
+#include "mirror_client.h"
 #include "record_fetcher.h"
 #include "table.h"
 

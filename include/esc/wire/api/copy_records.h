@@ -10,8 +10,8 @@
 
 namespace esc::wire {
 
-// A request may have this size regardless of tuning.limits.request_bytes_max, so that a batch of 32 MiB fits.
-inline constexpr std::uint32_t kCopyRecordsBytesMax = 40 * 1024 * 1024;
+// A request may have this size regardless of tuning.limits.request_bytes_max, so that a batch of 64 MiB fits.
+inline constexpr std::uint32_t kCopyRecordsBytesMax = 72 * 1024 * 1024;
 
 struct CopyRecordsRequest {
   static constexpr ApiKey kApi = ApiKey::copy_records;
