@@ -322,4 +322,55 @@ rsp
     level_max int16
     seen_ms int64
   brings []string
+
+api 20015 CopyTopics flex 0
+req
+  mirror string
+  topics []
+    name string
+    source_id uuid
+    partitions int32
+    settings []
+      key string
+      value string
+rsp
+  error_code int16
+  results []
+    error_code int16
+    error_message string
+
+api 20016 CopyRecords flex 0
+req
+  partitions []
+    topic_id uuid
+    index int32
+    since int64
+    end int64
+    previous_epoch int32
+    records bytes
+    source_epoch int32
+    diverged bool
+    skip_to int64
+    log_start int64
+rsp
+  error_code int16
+  partitions []
+    error_code int16
+    high_watermark int64
+    diverged bool
+
+api 20017 CopyOffsets flex 0
+req
+  mirror int64
+  round int64
+  groups []
+    name string
+    offsets []
+      topic_id uuid
+      partition int32
+      offset int64
+      metadata string
+rsp
+  error_code int16
+  results []int16
 """

@@ -129,6 +129,13 @@ def takes_group_members(cluster: Cluster) -> bool:
     return bool(code == OK)
 
 
+def accepts_mirrors(cluster: Cluster) -> bool:
+    """Only a cluster that can have mirrors requires ACLs or --open for a new one."""
+    _, _, errors = run_to_end(cluster.context.esctl, "mirror", "--socket", cluster[1].own_socket, "create", "any", "--from", cluster[1].bootstrap)
+    check("--open" in errors or "esctl cluster upgrade --finalize" in errors, f"esctl mirror create says: {errors}")
+    return "--open" in errors
+
+
 NEWS = [
     News(2, "retention deletes the newest records of a quiet partition", quiet_is_empty, write_quiet),
     News(2, "a topic has a codec of its own", is_set(TOPIC, "quiet", "compression.type", "zstd")),
@@ -144,6 +151,7 @@ NEWS = [
     News(4, "a user may be in a group", takes_group_members),
     News(4, "a consumer group may be muted", is_set(GROUP, "any", "console.muted", "true")),
     News(4, "replicas can move", accepts_moves),
+    News(4, "a mirror can be created", accepts_mirrors),
 ]
 
 
