@@ -1,6 +1,7 @@
 #include "batch_converter.h"
 
 #include <algorithm>
+#include <memory>
 
 #include "esc/client/transactions.h"
 #include "esc/wire/filler.h"

@@ -390,6 +390,18 @@ struct CatalogBytes {
   CatalogBytes& id(std::uint8_t n) { return (*this)(8, n)(8, 0); }
 };
 
+void check_formats(const std::vector<std::pair<CatalogCommand, CatalogBytes>>& commands) {
+  for (const auto& [command, bytes] : commands) {
+    EXPECT_EQ(encode(command), bytes.out) << command.index();
+    const auto read = decode_catalog_command(bytes.out);
+    ASSERT_TRUE(read.has_value()) << command.index();
+    EXPECT_EQ(read->index(), command.index());
+    EXPECT_EQ(encode(*read), bytes.out) << command.index();
+    for (std::size_t size = 0; size < bytes.out.size(); ++size)
+      EXPECT_FALSE(decode_catalog_command(ByteView(bytes.out).first(size)).has_value()) << size;
+  }
+}
+
 TEST(Catalog, each_command_has_the_bytes_of_its_format) {
   const Settings settings = {{"k", "v"}};
   const NodeList nodes = {.nodes = {{.node = NodeId(4),
@@ -446,17 +458,17 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
       {command::BeginSplit{{RaftGroupId(1), RaftGroupId(3), {PartitionId(9)}}, {.groups = 4, .later = 2}},
        CatalogBytes()(1, 17)(4, 1)(4, 3)(4, 1)(4, 9)(4, 4)(4, 2)},
       {command::FinishSplit{RaftGroupId(3)}, CatalogBytes()(1, 18)(4, 3)},
-      {command::SetDraining{{NodeId(6)}}, CatalogBytes()(1, 19)(4, 1)(4, 6)}};
+      {command::SetDraining{{NodeId(6)}}, CatalogBytes()(1, 19)(4, 1)(4, 6)},
+      {command::SetMirror{{"m", Index(3), "h:1", "f", "c", {{"t"}, {"u"}}, {{"g"}, {}}, 5, 6, true}},
+       CatalogBytes()(1, 20)("m")(8, 3)("h:1")("f")("c")(4, 1)("t")(4, 1)("u")(4, 1)("g")(4, 0)(8, 5)(8, 6)(
+           1, 1)},
+      {command::DeleteMirror{"m"}, CatalogBytes()(1, 21)("m")},
+      {command::CreateCopy{{.id = topic_id(1), .name = "t", .source = {Index(3), topic_id(2)}}},
+       CatalogBytes()(1, 22).id(1)("t")(4, 0)(4, 0)(8, 3).id(2)},
+      {command::Promote{"m", {{"t"}, {"g"}, 9, true}},
+       CatalogBytes()(1, 23)("m")(4, 1)("t")(4, 1)("g")(8, 9)(1, 1)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
-  for (const auto& [command, bytes] : commands) {
-    EXPECT_EQ(encode(command), bytes.out) << command.index();
-    const auto read = decode_catalog_command(bytes.out);
-    ASSERT_TRUE(read.has_value()) << command.index();
-    EXPECT_EQ(read->index(), command.index());
-    EXPECT_EQ(encode(*read), bytes.out) << command.index();
-    for (std::size_t size = 0; size < bytes.out.size(); ++size)
-      EXPECT_FALSE(decode_catalog_command(ByteView(bytes.out).first(size)).has_value()) << size;
-  }
+  check_formats(commands);
 }
 
 TEST(Catalog, a_command_of_a_later_release_is_not_taken_for_one_of_this) {

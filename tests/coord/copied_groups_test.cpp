@@ -8,7 +8,7 @@ namespace {
 class CopiedGroups : public testing::Test {
  protected:
   static constexpr std::uint64_t kMirror = 7;
-  static constexpr std::int64_t kRetentionMs = Options().offsets_retention_ms;
+  static constexpr std::int64_t kRetentionMs = 604'800'000;
 
   struct MirrorTopics final : Topics {
     [[nodiscard]] bool still_mirrors(std::uint64_t, std::string_view) const override { return follows; }

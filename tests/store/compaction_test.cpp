@@ -1,8 +1,10 @@
 // Compaction of a partition's sealed segments: what stays, what goes, what others see of it.
+#include <algorithm>
 #include <set>
 
 #include "../../src/store/batch_cleaner.h"
 #include "esc/wire/filler.h"
+#include "esc/wire/rewrite.h"
 #include "keyed.h"
 
 namespace esc::store::testing {
@@ -563,7 +565,8 @@ TEST(BatchCleanerTest, batches_of_a_mirror_stay_within_their_range) {
   std::vector<std::byte> log;
   std::int64_t end = 0;
   const auto add = [&](const char* key, std::int64_t span) {
-    const TestBatch one = make_keyed_batch(Offset(end + span - 1), {{key, "v", kNow}}, wire::Codec::none);
+    std::vector<KeyedRecord> records{{key, "v", kNow}};
+    const TestBatch one = make_keyed_batch(Offset(end + span - 1), records, wire::Codec::none);
     const wire::BatchView view = *wire::BatchView::parse(one.bytes);
     std::array<std::byte, 256> out{};
     const wire::BatchRewrite range{.base_offset = std::exchange(end, end + span),

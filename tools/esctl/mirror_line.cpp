@@ -41,18 +41,16 @@ void add_mirror_create(CLI::App& parent, const Options& options, Command& chosen
   add_mirror_patterns(*app, "--exclude-topic", wanted->topics.excluded, "Do not copy these topics");
   add_mirror_patterns(*app, "--group", wanted->groups.included, "Copy these consumer groups (default: all)");
   add_mirror_patterns(*app, "--exclude-group", wanted->groups.excluded, "Do not copy these consumer groups");
-  const auto take_rate = [wanted](const std::string& text) {
-    wanted->bytes_per_second = parse_amount(text).value_or(-1);
-    if (wanted->bytes_per_second < 0)
-      throw CLI::ValidationError("--rate", shown(text) + " is not a size such as 50MiB");
+  const auto take_rate = [&rate = wanted->bytes_per_second](const std::string& text) {
+    rate = parse_amount(text).value_or(-1);
+    if (rate < 0) throw CLI::ValidationError("--rate", shown(text) + " is not a size such as 50MiB");
   };
   app->add_option_function<std::string>("--rate", take_rate,
                                         "Bytes per second that each node may copy (default: no limit)")
       ->type_name("SIZE");
-  const auto take_delay = [wanted](const std::string& text) {
-    wanted->delete_delay_ms = parse_length(text).value_or(-1);
-    if (wanted->delete_delay_ms < 0)
-      throw CLI::ValidationError("--delete-delay", shown(text) + " is not a duration such as 2h");
+  const auto take_delay = [&delay = wanted->delete_delay_ms](const std::string& text) {
+    delay = parse_length(text).value_or(-1);
+    if (delay < 0) throw CLI::ValidationError("--delete-delay", shown(text) + " is not a duration such as 2h");
   };
   app->add_option_function<std::string>("--delete-delay", take_delay,
                                         "How long to keep records that the source has deleted (default: 24h)")
@@ -97,7 +95,7 @@ void add_mirror_promote(CLI::App& parent, const Options& options, Command& chose
   auto* force = app->add_flag("--force", wanted->force, "Promote without the source; records may be lost");
   app->add_flag("--yes", wanted->confirmed, "With --force, do not ask for confirmation")->needs(force);
   app->add_option_function<std::int64_t>(
-         "--gap", [wanted](std::int64_t gap) { wanted->gap = gap; },
+         "--gap", [&gap = wanted->gap](std::int64_t given) { gap = given; },
          "Offsets that each partition skips (default: 10000000 plus the largest lag)")
       ->type_name("N")
       ->transform(decimal_from(0))
