@@ -433,10 +433,8 @@ std::vector<Without> EachApi::of_cluster() {
   add(ApiKey::list_partition_reassignments, describe,
       plain<wire::ListPartitionReassignmentsResponse>(wire::ListPartitionReassignmentsRequest{}, 0));
   add(ApiKey::node_status, describe, plain<wire::NodeStatusResponse>(wire::NodeStatusRequest{}, 0));
-  add(ApiKey::describe_mirrors, describe,
+  add(ApiKey::describe_mirrors, alter,
       plain<wire::DescribeMirrorsResponse>(wire::DescribeMirrorsRequest{}, 0));
-  add(ApiKey::mirror_progress, describe,
-      plain<wire::MirrorProgressResponse>(wire::MirrorProgressRequest{}, 0));
   add(ApiKey::mirror_progress, alter,
       plain<wire::MirrorProgressResponse>(wire::MirrorProgressRequest{"m"}, 0));
   add(ApiKey::upgrade, describe, plain<wire::UpgradeResponse>(wire::UpgradeRequest{}, 0));

@@ -24,10 +24,7 @@ constexpr auto kMirrorIdleTime = std::chrono::seconds(1);
 Result<MirrorProgressReply> mirror_progress_of(Client& node, std::string_view request_round = "") {
   auto reply = node.call<wire::MirrorProgressResponse>(wire::MirrorProgressRequest{request_round});
   if (!reply || reply->message.error_code == wire::ErrorCode::none) return reply;
-  return std::unexpected(server_error(request_round.empty()
-                                          ? "cannot read the progress of mirrors"
-                                          : "cannot request a round, which needs Alter on the cluster",
-                                      reply->message.error_code, ""));
+  return std::unexpected(server_error("cannot read the progress of mirrors", reply->message.error_code, ""));
 }
 
 const MirrorReport* mirror_report_in(const MirrorProgressReply& reply, std::int64_t id) {

@@ -131,8 +131,9 @@ constexpr std::array<ApiRules, wire::kApis.size()> kApiRules = {
     ESC_API(split_raft_group, on_cluster<wire::SplitRaftGroupResponse>(kMayAlter),
             .needs_current_catalog = false),
     ESC_API(alter_mirror, kAclInHandler),
-    ESC_API(describe_mirrors, on_cluster<wire::DescribeMirrorsResponse>(kMayDescribe)),
-    ESC_API(mirror_progress, on_cluster<wire::MirrorProgressResponse>(kMayDescribe),
+    // These two name topics and consumer groups regardless of their ACLs.
+    ESC_API(describe_mirrors, on_cluster<wire::DescribeMirrorsResponse>(kMayAlter)),
+    ESC_API(mirror_progress, on_cluster<wire::MirrorProgressResponse>(kMayAlter),
             .needs_current_catalog = false),
     ESC_API(copy_topics, kAclInHandler),
     ESC_API(copy_records, kAclInHandler),

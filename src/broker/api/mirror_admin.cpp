@@ -174,10 +174,7 @@ void handle_mirror_progress(Broker& broker, Request& request) {
   CoreContext& context = broker.context();
   MirrorHost* const host = context.options().mirrors;
   wire::MirrorProgressResponse response;
-  if (!asked->request_round.empty())
-    response.error_code = Access(context, request).check_cluster(auth::Operation::alter);
-  if (host == nullptr || response.error_code != wire::ErrorCode::none)
-    return broker.request_manager().respond(request, response);
+  if (host == nullptr) return broker.request_manager().respond(request, response);
   const auto report = host->progress();
   if (report != nullptr) {
     const auto decoded = wire::decode<wire::MirrorProgressResponse>(*report, 0, request.memory.arena());

@@ -15,7 +15,7 @@ struct MirrorProgressRequest {
   static constexpr bool kIsRequest = true;
 
   // Makes the controller begin a new round for this mirror now. That round reads only stable offsets, copies
-  // all settings and consumer groups, and reports every item. The request needs Alter on the cluster.
+  // all settings and consumer groups, and reports every item.
   String request_round{};
 
   static void describe(auto& field, auto& self) { field("request_round", self.request_round); }
