@@ -78,9 +78,9 @@ const FileSystem::Handle* FileSystem::handle(int fd) const {
 }
 
 const std::string& FileSystem::path_of(int fd) const {
-  static const std::string kNone;
+  static const Handle kNone{};  // a static std::string here crashes the link-time optimization of g++ 12
   const Handle* h = handle(fd);
-  return h == nullptr ? kNone : h->path;
+  return h == nullptr ? kNone.path : h->path;
 }
 
 int FileSystem::open(const std::string& path, io::OpenFlags flags, io::FileHandle& file) {
