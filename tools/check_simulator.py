@@ -18,6 +18,7 @@ SEEDS_SECURED = 100         # and again, with users whose permissions are revoke
 SEEDS_MOVES = 150           # and again, with Raft groups that move between five nodes
 SEEDS_SPLITS = 150          # and again, with Raft groups that split
 SEEDS_SCALED = 30           # and again, with nine nodes on which the planner places the Raft groups
+SEEDS_MIRRORED = 100        # and again, with a second cluster that mirrors the first
 SEEDS_JUNK = 100            # and again, with junk in new and freed memory, which is five times as slow
 
 
@@ -70,6 +71,7 @@ def run_simulator(runner: Runner) -> Outcome:
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_MOVES), "--once", "--moves"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_SPLITS), "--once", "--splits"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_SCALED), "--once", "--scaled"),
+        lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_MIRRORED), "--mirrored"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_JUNK), "--once", env={"MALLOC_CONF": "junk:true"}),
         lambda: run_seeds(runner, RELEASE, SEEDS_TWICE),
         lambda: run_seeds(runner, RELEASE, SEEDS_ONCE, "--once"),

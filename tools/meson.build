@@ -37,9 +37,10 @@ escsim_library_sources = files(
   'escsim/model.cpp', 'escsim/node_operator.cpp', 'escsim/acl_administrator.cpp', 'escsim/injected_bugs.cpp', 'escsim/producer.cpp',
   'escsim/report_checks.cpp', 'escsim/rot.cpp', 'escsim/scenario.cpp',
   'escsim/catalog_checks.cpp', 'escsim/final_outage.cpp', 'escsim/injected_scale_bugs.cpp', 'escsim/move_checks.cpp', 'escsim/replica_mover.cpp',
+  'escsim/injected_mirror_bugs.cpp', 'escsim/mirror_checks.cpp', 'escsim/mirror_target.cpp', 'escsim/mirror_thread.cpp',
   'escsim/raft_group_adder.cpp', 'escsim/simulation.cpp', 'escsim/topic_recreator.cpp', 'escsim/upgrader.cpp')
 # The simulator is a library, which escsim and tests/failover both link.
-escsim_needs = [libraries['shard'], libraries['sim'], libraries['client'], build_commit, dep_fmt, threads]
+escsim_needs = [libraries['shard'], libraries['sim'], libraries['client'], libraries['mirror'], build_commit, dep_fmt, threads]
 escsim_library = declare_dependency(
   link_with: static_library('escsim', escsim_library_sources, dependencies: escsim_needs),
   include_directories: include_directories('escsim'), dependencies: escsim_needs)

@@ -159,10 +159,11 @@ wire::FetchRequest Fetcher::next_request(
   std::int64_t bytes = kMirrorFetchBytes / static_cast<std::int64_t>(budget_.fetchers);
   if (const std::int64_t rate = context_.definition.bytes_per_second; rate > 0)
     bytes = std::min(bytes, rate / 8);
+  const bool is_injected = context_.environment.injected_bug() == InjectedBug::aborted_batches_copied;
   return {.max_wait_ms = kFetchWaitMs,
           .min_bytes = 1,
           .max_bytes = static_cast<std::int32_t>(std::clamp(bytes, kFetchBytesMin, kFetchBytesMax)),
-          .isolation_level = 1,
+          .isolation_level = static_cast<std::int8_t>(is_injected ? 0 : 1),
           .session_id = session_id_,
           .session_epoch = session_epoch_,
           .topics = list.topics()};

@@ -155,7 +155,7 @@ Task<Status> Rounds::wait_for_copies(std::vector<Position>& positions, RoundRepo
     const Status visited = co_await visit_copies(waiting, no_log_starts);
     if (!visited) co_return visited;
     std::erase_if(waiting, [](const Position* position) { return position->is_reached(); });
-    if (waiting.empty()) co_return Status();
+    if (waiting.empty() || environment.injected_bug() == InjectedBug::copies_not_awaited) co_return Status();
     RoundReport interim = report;
     std::int64_t missing = 0;
     for (const Position* const position : waiting) {

@@ -25,7 +25,9 @@ std::expected<Index, Errc> Mirroring::propose_mirror_state(PartitionId id, const
   Errc code = Errc::ok;
   if (partition->mirror_mark(group_.log.term()).since < wanted.since) {
     MirrorMark mark{.since = wanted.since, .follows = wanted.follows};
-    if (!wanted.follows) mark.writable_from = partition->next_offset() + wanted.gap;
+    const bool is_injected =
+        group_.context.options.replica_injected_bug == InjectedBug::promotion_without_gap;
+    if (!wanted.follows) mark.writable_from = partition->next_offset() + (is_injected ? 0 : wanted.gap);
     code = set_mark(*partition, mark);
   }
   if (code == Errc::ok)
@@ -136,8 +138,10 @@ Errc Mirroring::follow_log_start(Partition& partition, MirrorMark mark, const Co
                           : seen > starts.back().offset &&
                                 now - starts.back().seen_at >= change.delete_delay_ms / kLogStartsPerDelay;
   if (is_new) starts.push_back({seen, now});
+  const bool is_injected = group_.context.options.replica_injected_bug == InjectedBug::delete_delay_ignored;
+  const std::int64_t delay_ms = is_injected ? 0 : change.delete_delay_ms;
   const auto waiting = std::ranges::find_if(
-      starts, [&](const MirrorMark::LogStart& each) { return now - each.seen_at < change.delete_delay_ms; });
+      starts, [&](const MirrorMark::LogStart& each) { return now - each.seen_at < delay_ms; });
   if (waiting != starts.begin()) {
     const auto index = proposals_.set_log_start(partition.id(), std::prev(waiting)->offset);
     if (!index) return index.error();

@@ -12,8 +12,7 @@
 namespace esc::escsim {
 namespace {
 
-constexpr std::uint32_t kMeshCapacity = 64;  // small, so that full rings happen
-constexpr std::string_view kClusterId = "escsim";
+constexpr std::uint32_t kMeshCapacity = 64;                // small, so that full rings happen
 constexpr const char* kLaterGroupsFile = "/later_groups";  // escd keeps this number in node.toml
 
 // Returns the checksum of a Raft log entry, or nullopt if the ring does not hold it.
@@ -76,7 +75,8 @@ void configure_cleanup(const Scenario& s, std::uint32_t number, replica::RaftGro
   group.checkpoint_bytes = s.checkpoint_bytes;
   // Small steps let the state change while a checkpoint saves it, and put small states into files.
   if (number % 3 != 0) group.checkpoint_step_bytes = number % 3 == 1 ? 512 : 4096;
-  if (s.forgets || s.expires_after > 0 || s.output_compacted) group.retention_interval = 100 * kMillisecond;
+  if (s.forgets || s.expires_after > 0 || s.output_compacted || s.is_target)
+    group.retention_interval = 100 * kMillisecond;
   // A small key map ends compaction in the middle of a segment.
   if (number % 3 == 2) group.compaction_memory_bytes = 256;
 }
@@ -116,7 +116,7 @@ std::string rack_of(const Scenario& scenario, std::uint32_t number) {
 Host::Host(World& world, std::uint32_t number, Prng prng)
     : world_(world),
       number_(number),
-      name_("node" + std::to_string(number)),
+      name_((world.scenario.is_target ? "target" : "node") + std::to_string(number)),
       prng_(prng),
       files_(prng.fork(1)),
       read_buffer_(256 * 1024) {
@@ -193,7 +193,7 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker.groups_options.session_timeout_ms_min = 100;
   broker.groups_options.command_bytes_max = group.frame_bytes_max / 2;
   configure_moves(world_, broker);
-  if (s.secured) add_listeners(options);
+  if (s.secured || s.is_target) add_listeners(options);
   if (world_.injected_bug != nullptr && world_.injected_bug->apply != nullptr)
     world_.injected_bug->apply(options);
   if (world_.configure) world_.configure(*this, options);
@@ -252,6 +252,7 @@ void Host::boot() {
   world_.trace.event(name_, "boots, number {}", boots_);
   world_.network.boot(number_);
   if (makes_mistake(Mistake::at_every_start)) static_cast<void>(request_reconfigurations());
+  if (world_.process) world_.process(*this, ProcessEvent::started);
   build();
   // A start does not know what the process before it has met.
   if (latent_ && latent_->armed) arm_unreadable();
@@ -283,7 +284,7 @@ void Host::run_core(std::uint32_t core) {
 void Host::after_step(std::uint32_t core) {
   node_->release_recovered();
   // Also of a node that has just failed: what it acknowledged before is on its way.
-  for (const auto& group : shards()[core]->groups()) observe_group(*group);
+  for (const auto& group : shards()[core]->groups()) observe_group(*shards()[core], *group);
   observe_closed_replicas();
   if (core == 0) observe_catalog();
   if (core == 0 && world_.scenario.secured) observe_lease();
@@ -342,6 +343,7 @@ void Host::crash(sim::CrashKind kind) {
 void Host::take_down() {
   for (auto& loop : loops_) loop->crash(sim::CrashKind::process);
   world_.network.kill(number_, !powered_);
+  if (world_.process) world_.process(*this, ProcessEvent::ended);
   node_.reset();
   ports_.clear();
   loops_.clear();
@@ -362,6 +364,7 @@ void Host::pause(bool paused) {
   if (latent_) latent_->met = false;
   world_.trace.event(name_, "{}", paused ? "is stopped (SIGSTOP)" : "continues");
   for (auto& loop : loops_) loop->pause(paused);
+  if (world_.process) world_.process(*this, ProcessEvent::paused_or_resumed);
 }
 
 // --- faults ---
@@ -491,7 +494,7 @@ std::string Host::state() const {
 
 void Host::observe() {
   for (const auto& shard : shards()) {
-    for (const auto& group : shard->groups()) observe_group(*group);
+    for (const auto& group : shard->groups()) observe_group(*shard, *group);
   }
 }
 
@@ -510,7 +513,7 @@ Host::View Host::view_of(const replica::RaftGroup& group) {
           .commit = group.commit_index()};
 }
 
-void Host::observe_group(replica::RaftGroup& group) {
+void Host::observe_group(shard::Shard& shard, replica::RaftGroup& group) {
   const raft::Core& core = group.core();
   auto [entry, fresh] = seen_.try_emplace(group.id());
   Seen& seen = entry->second;
@@ -565,6 +568,8 @@ void Host::observe_group(replica::RaftGroup& group) {
                                  node(), core.term());
   }
   seen.commit = commit;
+  if (world_.committed) world_.committed(shard, group);
+  if (world_.scenario.is_target) return;  // MirrorChecks compares the batches of copies
   for (replica::Partition* partition : group.partitions()) {
     if (is_whole(partition->identity().topic)) observe_partition(group, *partition);
   }
@@ -618,17 +623,17 @@ void Host::observe_segments(const std::string& directory, const replica::Partiti
     world_.model.fail(fmt::format("{}: the files end at offset {}, not {}", directory, next, end));
 }
 
-std::vector<std::byte> Host::stored(std::string_view topic) const {
+std::vector<std::byte> Host::stored(std::string_view topic, std::int32_t index) const {
   std::vector<std::byte> all;
   for (const auto& shard : shards()) {
     for (const auto& group : shard->groups()) {
       for (const replica::Partition* partition : group->partitions()) {
-        if (partition->identity().topic != topic || partition->identity().index != 0) continue;
+        if (partition->identity().topic != topic || partition->identity().index != index) continue;
         store::PartitionState state;
         partition->log().snapshot(state);
         const std::string directory =
-            fmt::format("{}/{}/partitions/{}-{}-0", directory_of(number_),
-                        replica::group_directory(group->id()), partition->id().value(), topic);
+            fmt::format("{}/{}/partitions/{}-{}-{}", directory_of(number_),
+                        replica::group_directory(group->id()), partition->id().value(), topic, index);
         for (const auto& segment : state.segments) {
           const std::string generation =
               segment.generation == 0 ? "" : fmt::format(".{}", segment.generation);

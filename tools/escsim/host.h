@@ -31,11 +31,14 @@ inline constexpr std::uint16_t kKafkaPort = 9092;
 inline constexpr std::uint16_t kLoginPort = 9093;   // in seeds with users: whose clients have to log in...
 inline constexpr std::uint16_t kOfficePort = 9094;  // ...and whose clients administer
 inline constexpr std::uint16_t kPeerPort = 9192;
-inline constexpr std::string_view kGroup = "group";      // of consumers
+inline constexpr std::string_view kGroup = "group";  // of consumers
+inline constexpr std::string_view kClusterId = "escsim";
 inline constexpr std::uint64_t kClusterNumber = 0xE5C5;  // in the frames of its logs
 
 // When a fault would hurt most.
 enum class Moment : std::uint8_t { elected, truncated };
+
+enum class ProcessEvent : std::uint8_t { started, paused_or_resumed, ended };
 
 class Host;
 
@@ -64,6 +67,10 @@ struct World {
   std::function<void(Host&, Moment)> moment{};
   // Changes the options of a core at each boot, as a configuration file does. May be empty.
   std::function<void(const Host&, shard::ShardOptions&)> configure{};
+  // Reports the events of a node's process. May be empty.
+  std::function<void(const Host&, ProcessEvent)> process{};
+  // Reports that the commit index of a replica has advanced. May be empty.
+  std::function<void(shard::Shard&, replica::RaftGroup&)> committed{};
   CatalogHistory catalogs{};
 };
 
@@ -173,9 +180,8 @@ class Host {
   void check_catalog_lag();
   // Shows the model what the segment files hold, byte for byte: at the end, when nothing is written any more.
   void observe_files();
-  // What the segment files, and behind them the memory, hold of the topic's first partition, batch after
-  // batch.
-  [[nodiscard]] std::vector<std::byte> stored(std::string_view topic) const;
+  // Returns the batches of a partition from the segment files, followed by those that are only in memory.
+  [[nodiscard]] std::vector<std::byte> stored(std::string_view topic, std::int32_t index = 0) const;
   // For the report of a stuck phase.
   [[nodiscard]] std::string state() const;
   [[nodiscard]] sim::FileSystem& files() { return files_; }
@@ -207,7 +213,7 @@ class Host {
   [[nodiscard]] shard::ShardOptions shard_options(std::uint32_t core);
   void run_core(std::uint32_t core);
   void after_step(std::uint32_t core);
-  void observe_group(replica::RaftGroup& group);
+  void observe_group(shard::Shard& shard, replica::RaftGroup& group);
   [[nodiscard]] static View view_of(const replica::RaftGroup& group);
   void observe_segments(const std::string& directory, const replica::Partition& partition);
   void observe_log(replica::RaftGroup& group);

@@ -624,6 +624,7 @@ std::span<const InjectedBug> injected_bugs() {
   static const std::vector<InjectedBug> all = [] {
     std::vector<InjectedBug> bugs(kInjectedBugs.begin(), kInjectedBugs.end());
     std::ranges::copy(injected_scale_bugs(), std::back_inserter(bugs));
+    std::ranges::copy(injected_mirror_bugs(), std::back_inserter(bugs));
     return bugs;
   }();
   return all;

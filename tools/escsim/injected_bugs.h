@@ -6,6 +6,7 @@
 #include <span>
 #include <string_view>
 
+#include "esc/mirror/injected_bug.h"
 #include "esc/shard/shard.h"
 #include "scenario.h"
 
@@ -33,6 +34,7 @@ struct InjectedBug {
   // when no bug is injected.
   void (*surround)(Scenario& scenario) = nullptr;
   bool transactions = false;  // in every seed
+  mirror::InjectedBug mirror_bug = mirror::InjectedBug::none;
 };
 
 inline void switch_on(shard::ShardOptions& options, txn::InjectedBug injected_bug) {
@@ -54,6 +56,7 @@ inline void switch_on(shard::ShardOptions& options, controller::InjectedBug inje
 [[nodiscard]] std::span<const InjectedBug> injected_bugs();
 // Returns the part of injected_bugs() that concerns moves, splits, catalog followers and the planner.
 [[nodiscard]] std::span<const InjectedBug> injected_scale_bugs();
+[[nodiscard]] std::span<const InjectedBug> injected_mirror_bugs();
 // Null: there is none of that name.
 [[nodiscard]] const InjectedBug* injected_bug_named(std::string_view name);
 // Returns true if `reason` is a failure that the injected bug is expected to cause. A timeout does not count

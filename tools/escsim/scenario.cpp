@@ -264,6 +264,22 @@ Scenario with_planner(std::uint64_t seed, std::uint32_t nodes) {
   return s;
 }
 
+// The source has the clients whose data is hard to copy more often than other seeds do.
+Scenario with_mirror(std::uint64_t seed, std::uint32_t nodes) {
+  Prng prng = Prng(seed).fork(79);
+  const std::uint64_t draw = prng.below(8);
+  Scenario s = make_scenario(seed, nodes, draw == 0 ? Age::moves : draw == 1 ? Age::splits : Age::newest);
+  s.mirrored = true;
+  if (prng.chance(1, 3)) add_transactions(s, seed);
+  if (prng.chance(1, 3)) s.group_members = std::max(s.group_members, 2U);
+  if (prng.chance(1, 3)) s.topic_changes = s.forgets = true;
+  s.chaos_time = std::max(s.chaos_time, prng.between(3, 6) * kSecond);
+  // The mirror waits 60 s for the response of a node that has lost power.
+  s.heal_time = 150 * kSecond;
+  let_learners_catch_up(s, 1);
+  return s;
+}
+
 // A third of the seeds have a consumer group, so that the others stay as dense as they were.
 std::uint32_t choose_members(Prng prng) {
   return prng.chance(1, 3) ? static_cast<std::uint32_t>(prng.between(2, 4)) : 0;
@@ -306,13 +322,7 @@ void choose_data_path(Scenario& s, const Prng& prng) {
   }
 }
 
-}  // namespace
-
-Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
-  if (age == Age::datagram_paths) return with_datagram_paths(seed, nodes);
-  if (age == Age::moves) return with_moves(seed, nodes);
-  if (age == Age::splits) return with_splits(seed, nodes);
-  if (age == Age::scaled) return with_planner(seed, nodes);
+Scenario basic_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   const bool plain = age == Age::plain;
   Prng prng = Prng(seed).fork(1);
   Scenario s;
@@ -378,6 +388,36 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   if ((age == Age::newest || age == Age::eager) && Prng(seed).fork(29).chance(1, 3))
     add_transactions(s, seed);
   if (age == Age::newest) choose_added_groups(s, Prng(seed).fork(55));
+  return s;
+}
+
+}  // namespace
+
+Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
+  if (age == Age::datagram_paths) return with_datagram_paths(seed, nodes);
+  if (age == Age::moves) return with_moves(seed, nodes);
+  if (age == Age::splits) return with_splits(seed, nodes);
+  if (age == Age::scaled) return with_planner(seed, nodes);
+  if (age == Age::mirrored) return with_mirror(seed, nodes);
+  return basic_scenario(seed, nodes, age);
+}
+
+// The clocks are correct, so that the checks can measure the delete delay.
+Scenario make_target_scenario(const Scenario& source, std::uint64_t seed) {
+  Prng prng = Prng(seed).fork(81);
+  const bool moves = prng.chance(1, 8);
+  Scenario s = make_scenario(prng.next(), moves ? 5 : 3, Age::sound);
+  s.is_target = true;
+  s.chaos_time = source.chaos_time;
+  s.clock_offset_max = s.drift_ppm_max = s.wall_every = 0;
+  if (moves) s.move_every = prng.between(300, 1500) * kMillisecond;
+  if (prng.chance(1, 4)) {
+    s.splits = true;
+    s.later_groups = 1;
+    s.frame_arena_bytes += s.frame_arena_bytes / s.groups;
+    ++s.groups;
+  }
+  let_learners_catch_up(s, 2);
   return s;
 }
 

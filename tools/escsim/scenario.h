@@ -126,6 +126,10 @@ struct Scenario {
   Outage outage = Outage::none;
   bool raises_topic_factor = false;  // an operator sets the replication factor of the main topic to 5
 
+  bool mirrored = false;         // a second cluster mirrors this one
+  bool keeps_following = false;  // no operator promotes the copies
+  bool is_target = false;        // this is the second cluster
+
   [[nodiscard]] bool scaled() const { return balance_delay > 0; }
   [[nodiscard]] std::string describe() const;
 };
@@ -150,6 +154,7 @@ enum class Age : std::uint8_t {
   moves,           // the newest, with five nodes between which Raft groups move
   splits,          // the newest, with splits of Raft groups, and in half of the seeds with moves
   scaled,          // the newest, with nine nodes in three racks, on which the planner places the Raft groups
+  mirrored,        // the newest, with a second cluster that mirrors the first
 };
 
 // Those that a flag, or a word in a list of seeds, asks for.
@@ -191,10 +196,13 @@ inline constexpr std::array kAges = {
     AgeName{Age::moves, "moves", "Move Raft groups between five nodes"},
     AgeName{Age::splits, "splits", "Split Raft groups, and in half of the seeds move them too"},
     AgeName{Age::scaled, "scaled", "Run nine nodes with a replication factor of 3"},
+    AgeName{Age::mirrored, "mirrored", "Add a second cluster that mirrors the first"},
 };
 
 // The same seed always gives the same scenario. `nodes` 0: the seed decides.
 [[nodiscard]] Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Age age);
+// Returns the scenario of the cluster that mirrors `source`.
+[[nodiscard]] Scenario make_target_scenario(const Scenario& source, std::uint64_t seed);
 // Gives it transactions, unless it has some.
 void add_transactions(Scenario& scenario, std::uint64_t seed);
 

@@ -18,6 +18,7 @@
 #include "host.h"
 #include "jobs.h"
 #include "lag_watcher.h"
+#include "mirror_target.h"
 #include "move_checks.h"
 #include "node_operator.h"
 #include "raft_group_adder.h"
@@ -100,6 +101,7 @@ class Simulation {
   std::unique_ptr<RaftGroupAdder> adder_;        // likewise
   std::unique_ptr<ReplicaMover> replica_mover_;  // likewise
   std::unique_ptr<FinalOutage> outage_;          // likewise
+  std::unique_ptr<MirrorTarget> target_;         // likewise
   Phase phase_ = Phase::chaos;
   Nanos phase_end_ = 0;
   std::vector<std::uint64_t> acknowledged_at_heal_;
@@ -197,6 +199,7 @@ Simulation::Simulation(const SimulationOptions& options)
     replica_mover_ = std::make_unique<ReplicaMover>(world_, kFirstClient - 2, "placer", prng_.fork(6));
   if (scenario_.outage != Outage::none)
     outage_ = std::make_unique<FinalOutage>(world_, kFirstClient - 3, prng_.fork(7), hosts_, faults_);
+  if (scenario_.mirrored) target_ = std::make_unique<MirrorTarget>(world_, options.seed);
 }
 
 void Simulation::enter(Phase phase, Nanos limit) {
@@ -235,6 +238,7 @@ bool Simulation::consumers_have_all() const {
 void Simulation::tick() {
   if (growth_ != nullptr) growth_->advance(phase_ != Phase::chaos);
   faults_.supervise();
+  if (target_ != nullptr) target_->supervise();
   for (const auto& host : hosts_) {
     if (const std::string why = wrong_reported_leader(*host, world_); !why.empty()) model_.fail(why);
     if (scenario_.forced_after == 0) host->check_catalog_lag();
@@ -248,6 +252,7 @@ void Simulation::tick() {
     if (why.empty() && phase_ == Phase::quiet) why = unfinished();
     if (why.empty()) why = converged();
     if (why.empty() && jobs_ != nullptr && phase_ == Phase::audit) why = jobs_->unaudited();
+    if (why.empty() && target_ != nullptr) why = target_->unfinished(*hosts_.front());
     for (const auto& host : hosts_) trace_.note("stuck", "{}", host->state());
     for (const auto& producer : producers_) trace_.note("stuck", "{}", producer->state());
     for (const auto& consumer : consumers_) trace_.note("stuck", "{}", consumer->state());
@@ -268,7 +273,8 @@ bool Simulation::phase_complete() {
       return std::ranges::all_of(consumers_, [](const auto& c) { return c->at_end(); }) &&
              std::ranges::all_of(members_, [](const auto& m) { return m->audited(); }) &&
              (tenant_ == nullptr || tenant_->audited()) && (jobs_ == nullptr || jobs_->unaudited().empty()) &&
-             converged().empty() && consumers_have_all();
+             converged().empty() && consumers_have_all() &&
+             (target_ == nullptr || target_->unfinished(*hosts_.front()).empty());
     case Phase::done: return false;
   }
   return false;
@@ -278,6 +284,7 @@ void Simulation::advance() {
   switch (phase_) {
     case Phase::chaos:
       faults_.heal();
+      if (target_ != nullptr) target_->heal();
       if (operator_ != nullptr) operator_->stop();
       if (replica_mover_ != nullptr) replica_mover_->stop();
       if (upgrader_ != nullptr) upgrader_->stop();
@@ -313,6 +320,7 @@ void Simulation::advance() {
       if (tenant_ != nullptr) tenant_->report();
       if (keeper_ != nullptr) keeper_->check(hosts_);
       if (jobs_ != nullptr) jobs_->check();
+      if (target_ != nullptr) target_->check();
       return enter(Phase::done, scenario_.heal_time);
     case Phase::done: return;
   }
@@ -447,6 +455,7 @@ SimulationReport Simulation::run() {
   if (jobs_ != nullptr) jobs_->start();
   if (adder_ != nullptr) adder_->start();
   if (replica_mover_ != nullptr) replica_mover_->start();
+  if (target_ != nullptr) target_->start();
   faults_.begin();
   tick();
   while (phase_ != Phase::done && !model_.failed()) clock_.step();

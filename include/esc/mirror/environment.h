@@ -12,9 +12,11 @@
 
 #include "esc/async/task.h"
 #include "esc/async_client/kafka_call.h"
+#include "esc/base/bug_injection.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
 #include "esc/catalog/mirror.h"
+#include "esc/mirror/injected_bug.h"
 
 namespace esc::mirror {
 
@@ -44,6 +46,7 @@ class Environment {
   virtual void publish(std::vector<std::byte> report) = 0;
   // Writes a problem that needs an operator to the server log.
   virtual void warn(std::string_view mirror, std::string_view problem) = 0;
+  [[nodiscard]] virtual BugInjection<InjectedBug> injected_bug() const { return {}; }
 };
 
 }  // namespace esc::mirror

@@ -68,6 +68,8 @@ enum class InjectedBug : std::uint8_t {
   end_numbers_not_inherited,     // starts the child without the numbers of the parent's `end` messages
   split_finished_by_majority,    // reports that a split may finish although a voter lacks the child's data
   missing_partitions_unnoticed,  // creates a child with data although the parent has deleted some of it
+  promotion_without_gap,         // skips no offsets when it promotes a copy
+  delete_delay_ignored,          // applies the source's log start offset to a copy at once
 };
 
 }  // namespace esc::replica
