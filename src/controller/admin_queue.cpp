@@ -199,8 +199,17 @@ bool AdminQueue::propose(AdminBatch& batch) {
     if (batch.cursor == batch.admin_requests.size()) return stands(batch);
     catalog::CatalogRequest& admin_request = batch.admin_requests[batch.cursor];
     std::optional<catalog::CatalogCommand> command;
-    if (!admin_request.settled)
-      command = catalog::validate_request(validation_context(batch), master_, admin_request);
+    if (!admin_request.settled) {
+      catalog::ValidationContext context = validation_context(batch);
+      // A placement ends the bootstrap of its Raft group, so an initial Raft group must have started to move.
+      if (std::holds_alternative<catalog::MoveReplicas>(admin_request.asked)) {
+        std::erase_if(context.groups_in_use, [this](RaftGroupId id) {
+          return id.value() < host_.options.first_groups() && master_.placement(id) == nullptr &&
+                 !host_.had_leader(id);
+        });
+      }
+      command = catalog::validate_request(context, master_, admin_request);
+    }
     if (command && host_.injected_bug == InjectedBug::half_a_change) drop_half(*command);
     if (command) {
       const auto index =
