@@ -10,7 +10,7 @@
 namespace esc::client {
 namespace {
 
-using Status = wire::NodeStatusResponse;
+using StatusResponse = wire::NodeStatusResponse;
 using Numbers = std::vector<std::int32_t>;
 
 // Nodes 1 to n, each a voter of as many groups, of which node 1 leads the first and so on. All is well.
@@ -31,7 +31,7 @@ class Cluster {
                           .leader_id = static_cast<std::int32_t>(g) % nodes + 1,
                           .commit_index = 1000,
                           .last_index = 1000,
-                          .disk = Status::kDiskFine};
+                          .disk = StatusResponse::kDiskFine};
         if (node.groups[g].leader_id != id) continue;
         for (const std::int32_t other : node.linked[g])
           node.peers[g].push_back(
@@ -41,10 +41,10 @@ class Cluster {
     }
   }
 
-  Status::Group& group(std::int32_t node, std::size_t g) { return at(node).groups[g]; }
-  Status& status(std::int32_t node) { return at(node).status; }
-  Status::Peer& peer(std::int32_t leader, std::size_t g, std::int32_t node) {
-    return *std::ranges::find(at(leader).peers[g], node, &Status::Peer::node_id);
+  StatusResponse::Group& group(std::int32_t node, std::size_t g) { return at(node).groups[g]; }
+  StatusResponse& status(std::int32_t node) { return at(node).status; }
+  StatusResponse::Peer& peer(std::int32_t leader, std::size_t g, std::int32_t node) {
+    return *std::ranges::find(at(leader).peers[g], node, &StatusResponse::Peer::node_id);
   }
   void silence(std::int32_t node) { at(node).answers = false; }
   void cut(std::int32_t a, std::int32_t b) {
@@ -57,12 +57,12 @@ class Cluster {
   }
   void lose_leaders() {
     for (Node& node : nodes_) {
-      for (Status::Group& group : node.groups) group.leader_id = -1;
+      for (StatusResponse::Group& group : node.groups) group.leader_id = -1;
     }
   }
   void wipe(std::int32_t node) {
-    for (Status::Group& group : at(node).groups)
-      group = {.group_id = group.group_id, .disk = Status::kDiskFine};
+    for (StatusResponse::Group& group : at(node).groups)
+      group = {.group_id = group.group_id, .disk = StatusResponse::kDiskFine};
     at(node).blank = true;
   }
   void set_voters(Numbers voters) { voters_ = std::move(voters); }
@@ -86,9 +86,9 @@ class Cluster {
 
  private:
   struct Node {
-    Status status;
-    std::vector<Status::Group> groups;
-    std::vector<std::vector<Status::Peer>> peers;
+    StatusResponse status;
+    std::vector<StatusResponse::Group> groups;
+    std::vector<std::vector<StatusResponse::Peer>> peers;
     std::vector<Numbers> linked;
     bool answers = true;
     bool blank = false;
@@ -147,8 +147,8 @@ TEST(Health, a_silent_node_is_the_only_one_that_three_can_spare) {
 
 TEST(Health, a_follower_with_a_full_disk_is_no_follower_to_rely_on) {
   Cluster cluster;
-  cluster.group(3, 0).disk = Status::kDiskFull;
-  const Status::Disk disk{.directory = "/data", .total_bytes = 1000, .free_bytes = 3};
+  cluster.group(3, 0).disk = StatusResponse::kDiskFull;
+  const StatusResponse::Disk disk{.directory = "/data", .total_bytes = 1000, .free_bytes = 3};
   cluster.status(3).disks = {&disk, 1};
   const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.degraded),
@@ -158,14 +158,14 @@ TEST(Health, a_follower_with_a_full_disk_is_no_follower_to_rely_on) {
 
 TEST(Health, a_disk_that_hangs_is_named) {
   Cluster cluster;
-  cluster.group(1, 2).disk = Status::kDiskHangs;
+  cluster.group(1, 2).disk = StatusResponse::kDiskHangs;
   EXPECT_EQ(text_of(cluster.evaluate().degraded),
             "node 1: its disk is stalled and does not complete writes\n");
 }
 
 TEST(Health, a_nearly_full_disk_is_worth_a_note_and_nothing_more) {
   Cluster cluster;
-  const Status::Disk disk{.directory = "/logs", .total_bytes = 1000, .free_bytes = 40};
+  const StatusResponse::Disk disk{.directory = "/logs", .total_bytes = 1000, .free_bytes = 40};
   cluster.status(2).disks = {&disk, 1};
   const Health health = cluster.evaluate();
   EXPECT_EQ(text_of(health.notes), "node 2: /logs has 4 % free\n");
@@ -309,7 +309,7 @@ TEST(Health, nodes_that_are_open_to_others_are_told) {
 
 TEST(Health, what_an_earlier_release_does_not_say_is_not_guessed) {
   Cluster cluster;
-  for (std::size_t g = 0; g < 3; ++g) cluster.group(2, g).disk = Status::kDiskUnknown;
+  for (std::size_t g = 0; g < 3; ++g) cluster.group(2, g).disk = StatusResponse::kDiskUnknown;
   cluster.unlink(2);
   cluster.status(2).wall_ms = 0;
   for (const std::int32_t follower : {1, 3}) cluster.peer(2, 1, follower).behind_ms = -1;
@@ -327,12 +327,12 @@ TEST(Health, what_an_earlier_release_does_not_say_is_not_guessed) {
 
 TEST(Health, names_exhausted_inodes) {
   Cluster cluster;
-  std::vector<Status::Disk> disks{
+  std::vector<StatusResponse::Disk> disks{
       {.directory = "/d", .total_bytes = 100, .free_bytes = 90, .total_inodes = 200, .free_inodes = 19}};
   cluster.status(1).disks = disks;
   EXPECT_EQ(text_of(cluster.evaluate().notes), "node 1: /d has 90 % free and 19 of 200 inodes free\n");
   disks[0].free_bytes = disks[0].free_inodes = 0;
-  cluster.group(1, 0).disk = Status::kDiskFull;
+  cluster.group(1, 0).disk = StatusResponse::kDiskFull;
   EXPECT_TRUE(text_of(cluster.evaluate().degraded).contains("(/d has 0 of 200 inodes free)"));
 }
 
@@ -356,7 +356,7 @@ TEST(Health, a_node_without_a_catalog_degrades_a_cluster_with_moved_raft_groups)
 
 TEST(Health, names_the_largest_user_of_a_limit) {
   Cluster cluster;
-  const std::vector<Status::Limit> limits{
+  const std::vector<StatusResponse::Limit> limits{
       {.name = "partitions", .used = 8, .maximum = 10, .largest = "topic orders"}};
   cluster.status(2).limits = limits;
   const Health health = cluster.evaluate();

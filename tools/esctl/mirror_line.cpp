@@ -50,7 +50,8 @@ void add_mirror_create(CLI::App& parent, const Options& options, Command& chosen
       ->type_name("SIZE");
   const auto take_delay = [&delay = wanted->delete_delay_ms](const std::string& text) {
     delay = parse_length(text).value_or(-1);
-    if (delay < 0) throw CLI::ValidationError("--delete-delay", shown(text) + " is not a duration such as 2h");
+    if (delay < 0)
+      throw CLI::ValidationError("--delete-delay", shown(text) + " is not a duration such as 2h");
   };
   app->add_option_function<std::string>("--delete-delay", take_delay,
                                         "How long to keep records that the source has deleted (default: 24h)")
