@@ -289,6 +289,13 @@ shard::ShardOptions shard_options(const Config& config, const NodeIdentity& iden
   return options;
 }
 
+mirror::ThreadOptions mirror_options(const Config& config) {
+  return {.connector = {.previous_secret = config.cluster.previous_secret,
+                        .tls = config.kafka.tls,
+                        .advertised_address = to_string(advertised_address(config))},
+          .credentials_directory = config.mirror.credentials_dir};
+}
+
 http::SiteOptions site_options(const Config& config, const NodeIdentity& identity) {
   http::SiteOptions options;
   options.access = http_access(config);

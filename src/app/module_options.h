@@ -10,6 +10,7 @@
 #include "esc/app/config.h"
 #include "esc/http/site.h"
 #include "esc/io/kernel_loop.h"
+#include "esc/mirror/thread.h"
 #include "esc/obs/log.h"
 #include "esc/obs/metrics.h"
 #include "esc/shard/shard.h"
@@ -27,5 +28,6 @@ namespace esc::app {
 [[nodiscard]] shard::ShardOptions shard_options(const Config& config, const NodeIdentity& identity,
                                                 const topo::Plan& plan, std::uint32_t core);
 [[nodiscard]] http::SiteOptions site_options(const Config& config, const NodeIdentity& identity);
+[[nodiscard]] mirror::ThreadOptions mirror_options(const Config& config);
 
 }  // namespace esc::app

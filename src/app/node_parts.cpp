@@ -167,15 +167,11 @@ Status NodeParts::start_admin(const NodeIdentity& identity, const std::vector<op
 }
 
 void NodeParts::start_mirrors() {
-  mirrors = mirror::start_thread(
-      {.connector = {.own_address = [this] { return kafka_address(); },
-                     .secret = secret,
-                     .previous_secret = config.cluster.previous_secret,
-                     .tls = config.kafka.tls,
-                     .advertised_address = to_string(advertised_address(config))},
-       .credentials_directory = config.mirror.credentials_dir,
-       .prepare_thread = [this] { prepare_housekeeping_thread("esc-mirror", plan.housekeeping_cpus); }},
-      logger.source("mirror"));
+  mirror::ThreadOptions wanted = mirror_options(config);
+  wanted.connector.own_address = [this] { return kafka_address(); };
+  wanted.connector.secret = secret;
+  wanted.prepare_thread = [this] { prepare_housekeeping_thread("esc-mirror", plan.housekeeping_cpus); };
+  mirrors = mirror::start_thread(std::move(wanted), logger.source("mirror"));
 }
 
 Status NodeParts::create_cores(const NodeIdentity& identity) {

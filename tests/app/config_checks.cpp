@@ -281,6 +281,8 @@ Checks cluster_checks() {
        {"second", "second"},
        ESC_OBSERVE(links_of(node).cluster_name, broker_of(node).cluster_id),
        in_cluster()},
+      {"mirror.credentials_dir", "{dir}/sources", "{dir}/sources",
+       ESC_OBSERVE(mirror_options(node.config()).credentials_directory)},
       {"cluster.secret", secret, {secret, secret, secret, true}, observe_secret, in_cluster()},
       {"cluster.secret_file",
        "{dir}/secret",

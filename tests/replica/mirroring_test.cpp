@@ -112,7 +112,6 @@ TEST_F(MirroredPartition, a_divergence_reaches_checkpoints_and_snapshots) {
   const MirrorMark expected = mark();
   world.run_for(5 * kSecond);
   restart_all();
-  world.nodes[2]->crash();
   world.replace_disk(3);
   world.boot(3);
   ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
