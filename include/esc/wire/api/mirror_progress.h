@@ -98,6 +98,10 @@ struct MirrorProgressResponse {
     std::int64_t complete_at_ms = -1;
     Round round{};                  // the latest round
     Array<String> setting_notes{};  // describes the settings that were changed or skipped
+    // Describes the ACLs, quotas and users that the mirror should copy but cannot.
+    Array<String> security_problems{};
+    // The cleanly promoted topics to which clients have since written in the source.
+    Array<String> written_topics{};
 
     static void describe(auto& field, auto& self) {
       field("name", self.name);
@@ -110,6 +114,8 @@ struct MirrorProgressResponse {
       field("complete_at_ms", self.complete_at_ms);
       field("round", self.round);
       field("setting_notes", self.setting_notes);
+      field("security_problems", self.security_problems);
+      field("written_topics", self.written_topics);
     }
   };
 
