@@ -74,8 +74,7 @@ executable('exhaustive', 'wal/crash_test.cpp', 'wal/damage_test.cpp', 'wal/trunc
 # What esctl works out by itself; its commands are tested end to end.
 subdir('esctl')
 test_esctl = executable('test_esctl', test_sources,
-                        files('../tools/esctl/acl_import.cpp',
-                              '../tools/esctl/acl_words.cpp', '../tools/esctl/certificate_authority.cpp', '../tools/esctl/forecast.cpp',
+                        files('../tools/esctl/acl_words.cpp', '../tools/esctl/certificate_authority.cpp', '../tools/esctl/forecast.cpp',
                               '../tools/esctl/password.cpp', '../tools/esctl/secure_folder.cpp', '../tools/esctl/secure_plan.cpp',
                               '../tools/esctl/line_reader.cpp', '../tools/esctl/offsets_file.cpp', '../tools/esctl/record_format.cpp',
                               '../tools/esctl/record_input.cpp', '../tools/esctl/record_output.cpp',

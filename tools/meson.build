@@ -5,7 +5,7 @@ foreach shell : ['bash', 'zsh', 'fish']
 endforeach
 esctl_sources = [configure_file(input: 'esctl/completion_scripts.cpp.in', output: 'completion_scripts.cpp', configuration: completion_scripts)]
 esctl_sources += files(
-  'esctl/acl_admin.cpp', 'esctl/acl_import.cpp', 'esctl/acl_line.cpp', 'esctl/acl_words.cpp', 'esctl/administrator.cpp', 'esctl/canary.cpp',
+  'esctl/acl_admin.cpp', 'esctl/acl_line.cpp', 'esctl/acl_words.cpp', 'esctl/administrator.cpp', 'esctl/canary.cpp',
   'esctl/certificate_authority.cpp', 'esctl/client.cpp', 'esctl/cluster_client.cpp', 'esctl/cluster_groups.cpp', 'esctl/cluster_line.cpp',
   'esctl/balance.cpp', 'esctl/cluster_placement.cpp', 'esctl/group_placement.cpp',
   'esctl/cluster_status.cpp', 'esctl/cluster_upgrade.cpp', 'esctl/command_line.cpp', 'esctl/config_admin.cpp', 'esctl/config_line.cpp',

@@ -75,6 +75,25 @@ bool names_match(const AclFilter& filter, const Acl& acl) {
 
 }  // namespace
 
+std::string type_text(ResourceType type) {
+  switch (type) {
+    case ResourceType::topic: return "topic";
+    case ResourceType::group: return "group";
+    case ResourceType::cluster: return "cluster";
+    case ResourceType::transactional_id: return "transactional id";
+    case ResourceType::delegation_token: return "delegation token";
+    case ResourceType::user: return "user";
+    case ResourceType::any: break;
+  }
+  return "type " + std::to_string(std::to_underlying(type));
+}
+
+std::string resource_text(ResourceType type, PatternType pattern, const std::string& name) {
+  if (type == ResourceType::cluster) return type_text(type);
+  if (pattern == PatternType::prefixed) return type_text(type) + "s " + name + "*";
+  return name == kWildcard ? "all " + type_text(type) + "s" : type_text(type) + " " + name;
+}
+
 Status check(const Acl& acl) {
   if (Status status = check_resource(acl); !status) return status;
   if (Status status = check_principal(acl.principal); !status) return status;

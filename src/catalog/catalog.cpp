@@ -119,12 +119,14 @@ CatalogChange Catalog::apply_change(const command::SetRaftGroupCount& command) {
 CatalogChange Catalog::apply_change(command::SetUser command) {
   std::string name = command.user.name;
   CatalogChange change{.users = true, .principals = {principal_of(name)}};
+  for (auto& [mirror, copied] : copied_access_) copied.users.erase(name);
   users_.insert_or_assign(std::move(name), std::move(command.user));
   return change;
 }
 
 CatalogChange Catalog::apply_change(const command::DeleteUser& command) {
   if (users_.erase(command.name) == 0) return {};
+  for (auto& [mirror, copied] : copied_access_) copied.users.erase(command.name);
   return {.users = true, .principals = {principal_of(command.name)}};
 }
 
@@ -134,6 +136,7 @@ CatalogChange Catalog::apply_change(command::ChangeAcls command) {
     const auto known = acls_.find(rule.principal);
     if (known == acls_.end() || known->second.erase(rule) == 0) continue;
     --acl_count_;
+    for (auto& [mirror, copied] : copied_access_) copied.acls.erase(rule);
     change.principals.insert(rule.principal);
     if (known->second.empty()) acls_.erase(known);
   }
@@ -147,6 +150,7 @@ CatalogChange Catalog::apply_change(command::ChangeAcls command) {
 }
 
 CatalogChange Catalog::apply_change(command::SetQuota command) {
+  for (auto& [mirror, copied] : copied_access_) copied.quotas.erase(command.entity);
   if (command.values.empty())
     quotas_.erase(command.entity);
   else
@@ -221,6 +225,7 @@ CatalogChange Catalog::apply_change(command::SetMirror command) {
 }
 
 CatalogChange Catalog::apply_change(const command::DeleteMirror& command) {
+  if (const Mirror* const mirror = find_mirror(command.name)) copied_access_.erase(mirror->id);
   mirrors_.erase(command.name);
   return {};
 }
@@ -244,9 +249,57 @@ CatalogChange Catalog::apply_change(const command::Promote& command) {
     topic.source.since = applied_;
     topic.source.follows = false;
     topic.source.gap = promotion.gap;
+    topic.source.compacts_from = 0;
     if (promotion.keep) turn_off_retention(topic.overrides);
   }
   return {.promoted = true};
+}
+
+CatalogChange Catalog::apply_change(command::UpdateCopy command) {
+  Topic* const topic = known(command.topic);
+  if (topic == nullptr) return {};
+  command.source.since = topic->source.follows ? topic->source.since : applied_;
+  command.source.follows = true;
+  topic->source = command.source;
+  return apply_change(command::SetOverrides{command.topic, std::move(command.overrides)});
+}
+
+CatalogChange Catalog::apply_change(const command::CopyAccess& command) {
+  if (find_mirror(command.mirror) == nullptr) return {};
+  CopiedAccess& copied = copied_access_[command.mirror];
+  command::ChangeAcls acls{.removed = {}, .added = command.added.acls};
+  for (const auth::Acl& acl : command.removed.acls) {
+    if (copied.acls.erase(acl) > 0 && !is_copied(acl)) acls.removed.push_back(acl);
+  }
+  CatalogChange change = apply_change(std::move(acls));
+  copied.acls.insert(command.added.acls.begin(), command.added.acls.end());
+  for (const QuotaEntity& entity : command.removed.quotas) {
+    if (copied.quotas.contains(entity)) apply_change(command::SetQuota{entity, {}});
+  }
+  for (const auto& [entity, values] : command.added.quotas) {
+    apply_change(command::SetQuota{entity, values});
+    copied.quotas.insert(entity);
+  }
+  for (const std::string& name : command.removed.users) {
+    if (copied.users.contains(name)) change.principals.merge(apply_change(command::DeleteUser{name}).principals);
+  }
+  for (const User& user : command.added.users) {
+    change.principals.merge(apply_change(command::SetUser{user}).principals);
+    copied.users.insert(user.name);
+  }
+  change.quotas = !command.removed.quotas.empty() || !command.added.quotas.empty();
+  change.users = !command.removed.users.empty() || !command.added.users.empty();
+  return change;
+}
+
+const CopiedAccess& Catalog::copied_access(Index mirror) const {
+  static const CopiedAccess none;
+  const auto found = copied_access_.find(mirror);
+  return found == copied_access_.end() ? none : found->second;
+}
+
+bool Catalog::is_copied(const auth::Acl& acl) const {
+  return std::ranges::any_of(copied_access_, [&](const auto& each) { return each.second.acls.contains(acl); });
 }
 
 std::vector<std::pair<TopicId, TopicSource>> Catalog::topic_sources() const {
@@ -332,6 +385,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
   writer.number(static_cast<std::uint32_t>(mirrors_.size()));
   for (const auto& [name, mirror] : mirrors_) write_fields(writer, mirror);
   write_fields(writer, sources);
+  write_fields(writer, copied_access_);
   if (split_) write_fields(writer, *split_);
 }
 
@@ -365,6 +419,7 @@ Status Catalog::load(ByteView state) {
   acl_count_ = 0;
   quotas_.clear();
   mirrors_.clear();
+  copied_access_.clear();
   if (version >= kStateVersionWithNodes) nodes_ = read_fields<NodeList>(reader);
   if (version >= kStateVersionOfLevel2) {
     leader_preferences_ = read_fields<std::vector<LeaderPreference>>(reader);
@@ -397,6 +452,11 @@ void Catalog::load_level_4(ByteReader& reader) {
     apply_change(command::SetMirror{std::move(mirror)});
   for (const auto& [id, source] : read_fields<std::vector<std::pair<TopicId, TopicSource>>>(reader)) {
     if (Topic* const topic = known(id)) topic->source = source;
+  }
+  for (const auto& [mirror, keys] : read_fields<std::vector<std::pair<Index, AccessKeys>>>(reader)) {
+    copied_access_[mirror] = {{keys.acls.begin(), keys.acls.end()},
+                              {keys.quotas.begin(), keys.quotas.end()},
+                              {keys.users.begin(), keys.users.end()}};
   }
   if (!reader.at_end()) split_ = read_fields<Split>(reader);
 }

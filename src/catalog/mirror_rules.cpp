@@ -5,6 +5,7 @@
 
 #include "esc/base/quantity.h"
 #include "esc/base/text.h"
+#include "esc/catalog/replication_factor.h"
 #include "esc/catalog/topic_keys.h"
 
 namespace esc::catalog {
@@ -12,8 +13,8 @@ namespace {
 
 constexpr std::size_t kMirrorsMax = 16;
 constexpr std::size_t kMirrorNameMax = 64;
-constexpr std::size_t kExcludedPatternsMax = 20'000;
-constexpr std::int64_t kGapMax = 100'000'000'000;
+constexpr std::size_t kPatternsMax = 20'000;
+constexpr std::size_t kSkipsMax = 1000;
 constexpr std::int64_t kDeleteDelayMsMax = std::int64_t{365} * 24 * 3600 * 1000;
 
 std::unexpected<Rejected> invalid_mirror(std::string message) {
@@ -32,15 +33,22 @@ bool is_host_and_port(std::string_view address) {
   return port > 0 && port <= std::numeric_limits<std::uint16_t>::max() && !address.contains('/');
 }
 
+// Returns null if the definition is valid.
+const char* definition_problem(const Mirror& mirror) {
+  if (!is_plain_name(mirror.name) || (!mirror.credentials.empty() && !is_plain_name(mirror.credentials)))
+    return "the names of a mirror and of its credentials have 1 to 64 letters, digits, '.', '_' and '-'";
+  if (!std::ranges::all_of(words_of(mirror.source), is_host_and_port))
+    return "the source must be HOST:PORT, or several of these with commas between them";
+  if (mirror.bytes_per_second < 0 || mirror.delete_delay_ms < 0 || mirror.delete_delay_ms > kDeleteDelayMsMax)
+    return "the rate must not be negative, and the delete delay must be 0 to 365 days";
+  if (mirror.topics.included.size() > kPatternsMax || mirror.groups.included.size() > kPatternsMax)
+    return "a mirror can have 20,000 patterns of each kind; combine names with '*'";
+  return nullptr;
+}
+
 Validated create_mirror(const ValidationContext& context, const Catalog& master, const ChangeMirror& change) {
   Mirror mirror = change.mirror;
-  if (!is_plain_name(mirror.name) || (!mirror.credentials.empty() && !is_plain_name(mirror.credentials)))
-    return invalid_mirror(
-        "the names of a mirror and of its credentials have 1 to 64 letters, digits, '.', '_' and '-'");
-  if (!std::ranges::all_of(words_of(mirror.source), is_host_and_port))
-    return invalid_mirror("the source must be HOST:PORT, or several of these with commas between them");
-  if (mirror.bytes_per_second < 0 || mirror.delete_delay_ms < 0 || mirror.delete_delay_ms > kDeleteDelayMsMax)
-    return invalid_mirror("the rate must not be negative, and the delete delay must be 0 to 365 days");
+  if (const char* const problem = definition_problem(mirror)) return invalid_mirror(problem);
   const Mirror* const existing = master.find_mirror(mirror.name);
   if (existing != nullptr && existing->started())
     return rejected(wire::ErrorCode::duplicate_resource, "mirror " + mirror.name + " already exists");
@@ -53,6 +61,7 @@ Validated create_mirror(const ValidationContext& context, const Catalog& master,
   mirror.id = Index(0);
   mirror.cluster_id.clear();
   mirror.paused = false;
+  mirror.skips.clear();
   return command::SetMirror{std::move(mirror)};
 }
 
@@ -66,11 +75,37 @@ Validated start_mirror(const ValidationContext& context, Mirror mirror, const st
   return command::SetMirror{std::move(mirror)};
 }
 
+// A promotion adds exclusions, so an excluded name can never be included again.
+Validated alter_mirror(Mirror mirror, const Mirror& wanted) {
+  if (!mirror.started() || mirror.promoted())
+    return invalid_mirror("mirror " + mirror.name + " is promoted or not started; create another mirror");
+  for (const auto& [filter, added] : {std::pair(&mirror.topics, &wanted.topics), std::pair(&mirror.groups, &wanted.groups)}) {
+    for (const std::string& pattern : added->included) {
+      if (matches_any(filter->excluded, pattern))
+        return invalid_mirror(shown(pattern) + " is excluded or promoted; create another mirror for it");
+      if (std::ranges::count(filter->included, pattern) == 0) filter->included.push_back(pattern);
+    }
+  }
+  if (!wanted.source.empty()) mirror.source = wanted.source;
+  if (!wanted.credentials.empty()) mirror.credentials = wanted.credentials;
+  if (wanted.bytes_per_second >= 0) mirror.bytes_per_second = wanted.bytes_per_second;
+  if (wanted.delete_delay_ms >= 0) mirror.delete_delay_ms = wanted.delete_delay_ms;
+  mirror.copies_acls = mirror.copies_acls || wanted.copies_acls;
+  mirror.copies_users = mirror.copies_users || wanted.copies_users;
+  for (const Mirror::Skip& skip : wanted.skips) {
+    std::erase_if(mirror.skips, [&](const Mirror::Skip& each) { return each.topic == skip.topic && each.partition == skip.partition; });
+    if (mirror.skips.size() == kSkipsMax) mirror.skips.erase(mirror.skips.begin());
+    mirror.skips.push_back(skip);
+  }
+  if (const char* const problem = definition_problem(mirror)) return invalid_mirror(problem);
+  return command::SetMirror{std::move(mirror)};
+}
+
 Validated promote_mirror(const Mirror& mirror, const Promotion& promotion) {
-  if (promotion.gap < 0 || promotion.gap > kGapMax)
-    return invalid_mirror("the gap must be 0 to " + std::to_string(kGapMax) + " offsets");
+  if (promotion.gap < 0 || promotion.gap > kPromotionGapMax)
+    return invalid_mirror("the gap must be 0 to " + std::to_string(kPromotionGapMax) + " offsets");
   const auto has_room = [](const NameFilter& filter, const NamePatterns& added) {
-    return added == NamePatterns{"*"} || filter.excluded.size() + added.size() <= kExcludedPatternsMax;
+    return added == NamePatterns{"*"} || filter.excluded.size() + added.size() <= kPatternsMax;
   };
   if (!has_room(mirror.topics, promotion.topics) || !has_room(mirror.groups, promotion.groups))
     return invalid_mirror("the mirror already excludes 20,000 patterns; promote all that remains at once");
@@ -113,11 +148,28 @@ Validated validate_mirror_change(const ValidationContext& context, const Catalog
       command.mirror.paused = change.action == Action::pause;
       return command;
     }
+    case Action::alter: return alter_mirror(*mirror, change.mirror);
     case Action::promote: return promote_mirror(*mirror, change.promotion);
     case Action::resync: return resync_topic(master, *mirror, change.topic);
     case Action::remove: return remove_mirror(master, *mirror);
     default: return invalid_mirror("the action is unknown");
   }
+}
+
+// Compaction that the source has just turned on may be a mistake, so it waits like the deletion of records.
+Validated update_copy(const ValidationContext& context, const Mirror& mirror, const Topic& topic,
+                      const TopicId& source_id, TopicOverrides overrides) {
+  const auto compacts = [&](const TopicOverrides& given) {
+    return resolve(context.options.topic_defaults, given).cleanup_compact;
+  };
+  // The replication factor belongs to this cluster.
+  if (const std::string* const factor = find_setting(topic.overrides, kTopicFactorKey))
+    overrides.emplace_back(kTopicFactorKey, *factor);
+  TopicSource source{.mirror = mirror.id, .id = source_id};
+  source.compacts_from = compacts(topic.overrides) ? topic.source.compacts_from : context.now + mirror.delete_delay_ms;
+  if (!compacts(overrides) || source.compacts_from <= context.now) source.compacts_from = 0;
+  if (topic.source.follows && overrides == topic.overrides && source.compacts_from == topic.source.compacts_from) return {};
+  return command::UpdateCopy{topic.id, std::move(overrides), source};
 }
 
 // Every core holds the overrides of every topic, so values that equal the defaults are left out.

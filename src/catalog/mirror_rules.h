@@ -9,6 +9,13 @@ namespace esc::catalog {
 [[nodiscard]] Validated validate_mirror_change(const ValidationContext& context, const Catalog& master,
                                                const ChangeMirror& change);
 
+[[nodiscard]] Validated validate_access_copy(const ValidationContext& context, const Catalog& master,
+                                             command::CopyAccess change);
+
+// Makes a topic follow the source's topic `source_id`, with these overrides.
+[[nodiscard]] Validated update_copy(const ValidationContext& context, const Mirror& mirror, const Topic& topic,
+                                    const TopicId& source_id, TopicOverrides overrides);
+
 // Returns the overrides that give a copy these effective settings.
 [[nodiscard]] Result<TopicOverrides> overrides_of_copy(const TopicSettings& defaults,
                                                        const TopicOverrides& settings);

@@ -19,6 +19,16 @@ bool is_whole(std::string_view key) {
 
 }  // namespace
 
+std::string EntityPart::stored_name(std::string_view given) const {
+  if (bit != QuotaEntity::kAddress) return std::string(given);
+  return auth::canonical_host(given).value_or(std::string(given));
+}
+
+const EntityPart* find_entity_part(std::string_view type) {
+  const auto* const part = std::ranges::find(kEntityParts, type, &EntityPart::type);
+  return part == kEntityParts.end() ? nullptr : part;
+}
+
 std::string entity_problem(const QuotaEntity& entity) {
   using Entity = QuotaEntity;
   if (entity.named == 0) return "a quota must apply to a user, a client-id, both, or an ip";

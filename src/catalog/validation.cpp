@@ -140,6 +140,9 @@ struct Validator {
     return validate_mirror_change(context, master, admin_request);
   }
   Validated operator()(const CopyTopic& admin_request) const;
+  Validated operator()(const CopyAccess& admin_request) const {
+    return validate_access_copy(context, master, admin_request.change);
+  }
 
   [[nodiscard]] Validated add_partitions(const Topic& topic, std::int32_t added) const;
   [[nodiscard]] std::vector<NodeId> replicas(RaftGroupId group) const {
@@ -232,12 +235,13 @@ Validated Validator::add_partitions(const Topic& topic, std::int32_t added) cons
 
 Validated Validator::operator()(const CopyTopic& admin_request) const {
   const Mirror* const mirror = master.find_mirror(admin_request.mirror);
-  if (mirror == nullptr || !mirror->started() || mirror->paused ||
-      !mirror->topics.selects(admin_request.topic))
+  if (mirror == nullptr || !mirror->runs() || !mirror->topics.selects(admin_request.topic))
     return rejected(wire::ErrorCode::resource_not_found, "the mirror does not copy this topic now");
   auto overrides = overrides_of_copy(context.options.topic_defaults, admin_request.settings);
   if (!overrides) return rejected(wire::ErrorCode::invalid_config, std::move(overrides.error().message));
   const Topic* const topic = master.find(std::string_view(admin_request.topic));
+  if (topic != nullptr && mirror->reverse && topic->id == admin_request.reclaimed && !topic->source.follows)
+    return update_copy(context, *mirror, *topic, admin_request.source_id, *std::move(overrides));
   if (topic == nullptr || topic->source.mirror != mirror->id || topic->source.id != admin_request.source_id) {
     Validated created = (*this)(CreateTopic{admin_request.topic, std::max(admin_request.partitions, 0)});
     if (!created) return created;
@@ -248,8 +252,7 @@ Validated Validator::operator()(const CopyTopic& admin_request) const {
   }
   const auto existing = static_cast<std::int32_t>(topic->partitions.size());
   if (admin_request.partitions > existing) return add_partitions(*topic, admin_request.partitions - existing);
-  if (*overrides == topic->overrides) return {};
-  return command::SetOverrides{topic->id, *std::move(overrides)};
+  return update_copy(context, *mirror, *topic, admin_request.source_id, *std::move(overrides));
 }
 
 // Removes the confirmation of fewer replicas from the changes, and returns whether they had it.
@@ -436,6 +439,10 @@ Validated Validator::operator()(const MoveReplicas& admin_request) const {
   if (context.level < kLevelOfPlacements)
     return rejected(wire::ErrorCode::policy_violation, std::string(kMovesNeedLevel));
   if (std::ranges::count(context.groups_in_use, admin_request.group) == 0) return no_such_raft_group();
+  // A placement ends the bootstrap of its Raft group, so an initial Raft group must have started to move.
+  if (admin_request.group.value() < context.options.first_groups() && master.placement(admin_request.group) == nullptr &&
+      !context.had_leader(admin_request.group))
+    return no_such_raft_group();
   // The child may move, so that a dead voter can be replaced.
   if (const Split* const split = master.split(); split != nullptr && split->parent == admin_request.group)
     return rejected(wire::ErrorCode::reassignment_in_progress, split_in_progress(*split));

@@ -32,7 +32,8 @@ enum class AdminRequestKind : std::uint8_t {
   move_replicas = 14,
   split_raft_group = 15,
   change_mirror = 16,
-  copy_topic = 17
+  copy_topic = 17,
+  copy_access = 18
 };
 
 struct ChangeUserAndGroups {
@@ -162,6 +163,11 @@ void write(ByteWriter& writer, const catalog::CopyTopic& admin_request) {
   write_fields(writer, admin_request);
 }
 
+void write(ByteWriter& writer, const catalog::CopyAccess& admin_request) {
+  write_fields(writer, AdminRequestKind::copy_access);
+  write_fields(writer, admin_request);
+}
+
 std::vector<NodeId> nodes_of(const catalog::TopicOverrides& settings) {
   std::vector<NodeId> nodes;
   for (const auto& [place, node] : settings)
@@ -206,6 +212,7 @@ std::optional<catalog::CatalogRequest::Asked> admin_request_of(AdminRequestRecor
     case AdminRequestKind::split_raft_group:
     case AdminRequestKind::change_mirror:
     case AdminRequestKind::copy_topic:
+    case AdminRequestKind::copy_access:
     case AdminRequestKind::end_session: break;  // see decode_admin_request()
   }
   return std::nullopt;  // a kind from a later release
@@ -239,6 +246,7 @@ std::optional<catalog::CatalogRequest> decode_admin_request(ByteReader& reader) 
   if (kind == AdminRequestKind::split_raft_group) return read_own_layout<catalog::SplitRaftGroup>(reader);
   if (kind == AdminRequestKind::change_mirror) return read_own_layout<catalog::ChangeMirror>(reader);
   if (kind == AdminRequestKind::copy_topic) return read_own_layout<catalog::CopyTopic>(reader);
+  if (kind == AdminRequestKind::copy_access) return read_own_layout<catalog::CopyAccess>(reader);
   if (kind == AdminRequestKind::change_user_and_groups) {
     auto read = read_fields<ChangeUserAndGroups>(reader);
     if (reader.failed()) return std::nullopt;

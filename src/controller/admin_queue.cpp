@@ -182,6 +182,7 @@ catalog::ValidationContext AdminQueue::validation_context(const AdminBatch& batc
           .level = group_.level(),
           .now = host_.time(),
           .groups_in_use = catalog::groups_in_use(master_, host_.options, host_.had_leader),
+          .had_leader = host_.had_leader,
           .partition_max = reported_partition_max(host_, group_.term()),
           .reports = host_.reports,
           .prng = host_.env.prng,
@@ -199,17 +200,8 @@ bool AdminQueue::propose(AdminBatch& batch) {
     if (batch.cursor == batch.admin_requests.size()) return stands(batch);
     catalog::CatalogRequest& admin_request = batch.admin_requests[batch.cursor];
     std::optional<catalog::CatalogCommand> command;
-    if (!admin_request.settled) {
-      catalog::ValidationContext context = validation_context(batch);
-      // A placement ends the bootstrap of its Raft group, so an initial Raft group must have started to move.
-      if (std::holds_alternative<catalog::MoveReplicas>(admin_request.asked)) {
-        std::erase_if(context.groups_in_use, [this](RaftGroupId id) {
-          return id.value() < host_.options.first_groups() && master_.placement(id) == nullptr &&
-                 !host_.had_leader(id);
-        });
-      }
-      command = catalog::validate_request(context, master_, admin_request);
-    }
+    if (!admin_request.settled)
+      command = catalog::validate_request(validation_context(batch), master_, admin_request);
     if (command && host_.injected_bug == InjectedBug::half_a_change) drop_half(*command);
     if (command) {
       const auto index =

@@ -217,11 +217,12 @@ void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out) {
   writer.number(until_ms);
 }
 
-void encode_copy(std::string_view group, const CopyMark& mark, const std::vector<OffsetToCommit>& offsets,
+void encode_copy(std::string_view group, const CopyMark& mark, bool reclaims, const std::vector<OffsetToCommit>& offsets,
                  std::vector<std::byte>& out) {
   ByteWriter writer(out);
   put_kind(writer, CommandKind::copy);
   put_mark(writer, mark);
+  writer.number(static_cast<std::uint8_t>(reclaims));
   put_offsets(writer, group, offsets);
 }
 
@@ -267,7 +268,10 @@ std::optional<State::Decoded> State::decode(ByteView bytes) {
     case CommandKind::copy:
     case CommandKind::commit: {
       if (command.kind == CommandKind::stage) command.producer = reader.number<std::int64_t>();
-      if (command.kind == CommandKind::copy) command.mark = get_mark(reader);
+      if (command.kind == CommandKind::copy) {
+command.mark = get_mark(reader);
+command.reclaims = reader.number<std::uint8_t>() != 0;
+}
       command.group = reader.text();
       const std::uint32_t count = reader.count(kOffsetBytesMin);
       for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {

@@ -44,6 +44,7 @@ struct State::Decoded {
   std::int64_t until_ms = 0;
   std::int64_t producer = -1;
   CopyMark mark;
+  bool reclaims = false;
 };
 
 void put_member(ByteWriter& writer, const Member& member);

@@ -228,11 +228,11 @@ void Coordinator::forget_offsets(Token token, std::string_view group, const std:
   parts_->offsets.forget_offsets(token, group, offsets, codes);
 }
 
-void Coordinator::copy_offsets(Token token, std::string_view group, const CopyMark& mark,
+void Coordinator::copy_offsets(Token token, std::string_view group, const CopyMark& mark, bool reclaims,
                                const std::vector<OffsetToCommit>& offsets) {
   if (const ErrorCode code = check_request(group); code != ErrorCode::none)
     return parts_->ledger.respond(token, code);
-  parts_->offsets.copy_offsets(token, group, mark, offsets);
+  parts_->offsets.copy_offsets(token, group, mark, reclaims, offsets);
 }
 
 void Coordinator::forget_topic(std::string_view group, std::string_view topic) {

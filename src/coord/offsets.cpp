@@ -260,13 +260,12 @@ void Offsets::release_promoted_groups() {
 }
 
 // State::apply() repeats the check of the mark, because a client's change may be uncommitted now.
-void Offsets::copy_offsets(Token token, std::string_view id, const CopyMark& mark,
+void Offsets::copy_offsets(Token token, std::string_view id, const CopyMark& mark, bool reclaims,
                            const std::vector<OffsetToCommit>& offsets) {
   const StoredGroup* const stored = ledger_.state().find(id);
-  if (ledger_.active(id) != nullptr || (stored != nullptr && stored->copy.mirror != mark.mirror))
-    return ledger_.respond(token, ErrorCode::duplicate_resource);
-  if (stored != nullptr && !stored->copy.accepts(mark))
-    return ledger_.respond(token, ErrorCode::fenced_leader_epoch);
+  if (ledger_.active(id) != nullptr) return ledger_.respond(token, ErrorCode::duplicate_resource);
+  if (stored != nullptr && !stored->accepts(mark, reclaims && !follows(id)))
+    return ledger_.respond(token, stored->copy.mirror == mark.mirror ? ErrorCode::fenced_leader_epoch : ErrorCode::duplicate_resource);
   if (id.size() > kGroupIdBytesMax) return ledger_.respond(token, ErrorCode::invalid_group_id);
   if (stored == nullptr && ledger_.rejects_new_group(id))
     return ledger_.respond(token, ErrorCode::invalid_commit_offset_size);
@@ -280,7 +279,7 @@ void Offsets::copy_offsets(Token token, std::string_view id, const CopyMark& mar
       part.push_back(*next);
     }
     std::vector<std::byte> command;
-    encode_copy(id, mark, part, command);
+    encode_copy(id, mark, reclaims, part, command);
     ledger_.propose(std::move(command), {.kind = Completion::Kind::code,
                                          .token = next == offsets.end() ? token : 0,
                                          .group = std::string(id),

@@ -25,7 +25,7 @@ class Offsets {
   void forget_offsets(Token token, std::string_view id, const std::vector<OffsetName>& offsets,
                       std::vector<wire::ErrorCode>& codes);
   void forget_topic(std::string_view group, std::string_view topic);
-  void copy_offsets(Token token, std::string_view id, const CopyMark& mark,
+  void copy_offsets(Token token, std::string_view id, const CopyMark& mark, bool reclaims,
                     const std::vector<OffsetToCommit>& offsets);
   // Returns true if a mirror owns the group and has not promoted it.
   [[nodiscard]] bool follows(std::string_view id) const;

@@ -14,7 +14,7 @@ namespace {
 // the state contains such data.
 constexpr std::uint32_t kStateVersion = 1;
 // Version 4 consists of state records. The staged offsets come first, and there is no group count. Each
-// group has a CopyMark.
+// group has a CopyMark and `released_by`.
 constexpr std::uint32_t kStateVersionMax = 4;
 // The estimated overhead of a map node and its strings.
 constexpr std::uint64_t kNodeBytes = 96;
@@ -81,7 +81,10 @@ void put_group(ByteWriter& writer, const std::string& name, const StoredGroup& g
     writer.number(static_cast<std::uint32_t>(group.consumers.size()));
     for (const auto& [id, member] : group.consumers) put_consumer(writer, member);
   }
-  if (version >= 4) put_mark(writer, group.copy);
+  if (version >= 4) {
+ put_mark(writer, group.copy);
+ writer.number(group.released_by);
+}
   writer.number(static_cast<std::uint32_t>(group.topics.size()));
   for (const auto& [topic, offsets] : group.topics) put_topic(writer, topic, offsets);
 }
@@ -127,7 +130,10 @@ StoredGroup get_group(ByteReader& reader, std::uint32_t version) {
     group.members.insert_or_assign(std::move(id), std::move(member));
   }
   if (version >= 2) get_consumers(reader, group);
-  if (version >= 4) group.copy = get_mark(reader);
+  if (version >= 4) {
+group.copy = get_mark(reader);
+group.released_by = reader.number<std::uint64_t>();
+}
   const std::uint32_t topics = reader.count(32);
   for (std::uint32_t i = 0; i < topics && !reader.failed(); ++i) {
     std::string name = reader.text();
@@ -275,7 +281,7 @@ void State::forget(Decoded& command) {
 }
 
 void State::copy(Decoded& command, Index index, std::int64_t now_ms) {
-  if (const StoredGroup* const group = find(command.group); group && !group->copy.accepts(command.mark))
+  if (const StoredGroup* const group = find(command.group); group && !group->accepts(command.mark, command.reclaims))
     return;
   Decoded deleted{.group = command.group};
   const auto is_deleted = [](const Decoded::Offset& offset) { return offset.value.offset < 0; };
@@ -292,6 +298,7 @@ void State::release(std::string_view name, std::int64_t now_ms) {
   const auto group = groups_.find(name);
   if (group == groups_.end() || group->second.copy.mirror == 0) return;
   before_change(name);
+  group->second.released_by = group->second.copy.mirror;
   group->second.copy = {};
   for (auto& [topic, offsets] : group->second.topics) {
     for (auto& [partition, offset] : offsets.partitions) offset.committed_ms = now_ms;

@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "copied_settings.h"
+#include "esc/catalog/node_settings.h"
 #include "esc/base/text.h"
 #include "esc/broker/audit.h"
 #include "esc/wire/api/copy_topics.h"
@@ -15,7 +16,6 @@ namespace {
 // A topic's settings take about 2 KiB in a response. This limits both one request and a routine comparison.
 constexpr std::size_t kTopicsAtOnce = 250;
 constexpr std::size_t kNotesMax = 100;
-constexpr std::int8_t kTopicResource = 2;
 constexpr std::string_view kNameTaken =
     "a topic of this name already exists here and is not copied; delete it, or exclude it with esctl mirror "
     "promote --force --topic";
@@ -124,7 +124,7 @@ Task<Result<bool>> TopicSync::update(const Copies& copies, std::span<const Sourc
   std::vector<wire::DescribeConfigsRequest::Resource> resources;
   for (const SourceTopic* const topic : topics) {
     by_name[name_of(*topic)] = topic;
-    resources.push_back({kTopicResource, name_of(*topic)});
+    resources.push_back({catalog::kResourceTopic, name_of(*topic)});
   }
   const wire::DescribeConfigsRequest describe{resources};
   const auto described = co_await source_.ask<wire::DescribeConfigsResponse>(source_.any_broker(), describe);

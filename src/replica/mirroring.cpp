@@ -23,11 +23,16 @@ std::expected<Index, Errc> Mirroring::propose_mirror_state(PartitionId id, const
   if (partition == nullptr) return last_;  // deleted, or passed to the child of a split
   if (!group_.leading || partition->leaving()) return std::unexpected(Errc::not_leader);
   Errc code = Errc::ok;
-  if (partition->mirror_mark(group_.log.term()).since < wanted.since) {
+  if (const MirrorMark& former = partition->mirror_mark(group_.log.term()); former.since < wanted.since) {
     MirrorMark mark{.since = wanted.since, .follows = wanted.follows};
     const bool is_injected =
         group_.context.options.replica_injected_bug == InjectedBug::promotion_without_gap;
     if (!wanted.follows) mark.writable_from = partition->next_offset() + (is_injected ? 0 : wanted.gap);
+    mark.unconfirmed = wanted.follows && partition->next_offset() > Offset(0);
+    if (!wanted.follows && former.follows && !former.diverged && !former.unconfirmed) {
+      mark.common_end = partition->next_offset();
+      mark.complete_at = group_.context.time();
+    }
     code = set_mark(*partition, mark);
   }
   if (code == Errc::ok)
@@ -48,9 +53,11 @@ std::expected<Index, Errc> Mirroring::append_copy(Partition& partition, const Co
                           (!change.batches.empty() && mark.source_epoch == change.source_epoch);
   Errc code = Errc::ok;
   if (change.end < Offset(0)) {
-    if (change.log_start >= Offset(0) && !mark.diverged) code = follow_log_start(partition, mark, change);
-  } else if (change.end != partition.next_offset() || !same_epoch || mark.diverged) {
+    if (!mark.diverged && !mark.unconfirmed) code = follow_positions(partition, mark, change);
+  } else if (change.end != partition.next_offset() || !same_epoch || mark.diverged || change.confirms != mark.unconfirmed) {
     code = Errc::out_of_order;
+  } else if (change.confirms) {
+    code = confirm(partition, mark, change);
   } else if (change.diverged) {
     mark.diverged = true;
     code = set_mark(partition, mark);
@@ -120,12 +127,30 @@ Errc Mirroring::skip(Partition& partition, MirrorMark mark, Offset until) {
 // The mark comes first, because a mark with an older epoch than the last batch would look like a divergence.
 Errc Mirroring::append_batches(Partition& partition, MirrorMark mark, const CopyChange& change) {
   mark.source_epoch = change.source_epoch;
+  if (!mark.has_copied) mark.complete_at = group_.context.time();
   mark.has_copied = true;
+  mark.lacks_tombstones = mark.lacks_tombstones || change.lacks_tombstones;
   Errc code = set_mark(partition, mark);
   wire::BatchIterator batches(change.batches);
   for (auto batch = batches.next(); batch && code == Errc::ok; batch = batches.next())
     code = append(partition, batch->bytes(), ReplicatedLog::For::producers);
   return code;
+}
+
+// No client has written since the mark, so equal ends mean that this cluster has no record after the promotion.
+Errc Mirroring::confirm(Partition& partition, MirrorMark mark, const CopyChange& change) {
+  mark.common_end = change.source_end;
+  mark.complete_at = change.source_end_at;
+  mark.has_copied = true;
+  mark.unconfirmed = mark.diverged = change.source_end != partition.next_offset();
+  return set_mark(partition, mark);
+}
+
+Errc Mirroring::follow_positions(Partition& partition, MirrorMark mark, const CopyChange& change) {
+  if (change.source_end >= Offset(0) && partition.high_watermark() >= change.source_end && mark.has_copied &&
+      change.source_end_at - mark.complete_at >= change.mark_interval_ms)
+    mark.complete_at = change.source_end_at;
+  return change.log_start >= Offset(0) ? follow_log_start(partition, mark, change) : set_mark(partition, mark);
 }
 
 Errc Mirroring::follow_log_start(Partition& partition, MirrorMark mark, const CopyChange& change) {

@@ -28,6 +28,8 @@ class Mirroring {
   [[nodiscard]] Errc fill(Partition& partition, Offset until, WallMs timestamp);
   [[nodiscard]] Errc skip(Partition& partition, MirrorMark mark, Offset until);
   [[nodiscard]] Errc append_batches(Partition& partition, MirrorMark mark, const CopyChange& change);
+  [[nodiscard]] Errc confirm(Partition& partition, MirrorMark mark, const CopyChange& change);
+  [[nodiscard]] Errc follow_positions(Partition& partition, MirrorMark mark, const CopyChange& change);
   [[nodiscard]] Errc follow_log_start(Partition& partition, MirrorMark mark, const CopyChange& change);
 
   RaftGroupState& group_;

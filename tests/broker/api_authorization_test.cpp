@@ -8,7 +8,9 @@
 #include "esc/wire/api/alter_partition_reassignments.h"
 #include "esc/wire/api/consumer_group_describe.h"
 #include "esc/wire/api/consumer_group_heartbeat.h"
+#include "esc/wire/api/copy_access.h"
 #include "esc/wire/api/copy_offsets.h"
+#include "esc/wire/api/export_users.h"
 #include "esc/wire/api/copy_records.h"
 #include "esc/wire/api/copy_topics.h"
 #include "esc/wire/api/create_partitions.h"
@@ -479,6 +481,8 @@ TEST_F(EachApi, no_acl_lets_a_client_change_mirrors_or_their_copies) {
   EXPECT_EQ(plain<wire::CopyTopicsResponse>(wire::CopyTopicsRequest{}, 0)(), kDenied);
   EXPECT_EQ(plain<wire::CopyRecordsResponse>(wire::CopyRecordsRequest{}, 0)(), kDenied);
   EXPECT_EQ(plain<wire::CopyOffsetsResponse>(wire::CopyOffsetsRequest{}, 0)(), kDenied);
+  EXPECT_EQ(plain<wire::CopyAccessResponse>(wire::CopyAccessRequest{}, 0)(), kDenied);
+  EXPECT_EQ(plain<wire::ExportUsersResponse>(wire::ExportUsersRequest{}, 0)(), kDenied);
 }
 
 TEST_F(EachApi, is_refused_without_its_right) {
@@ -490,7 +494,7 @@ TEST_F(EachApi, is_refused_without_its_right) {
                            ApiKey::list_groups,       ApiKey::list_transactions,
                            ApiKey::alter_user,        ApiKey::alter_user_scram_credentials,
                            ApiKey::alter_mirror,      ApiKey::copy_topics,
-                           ApiKey::copy_records,      ApiKey::copy_offsets};
+                           ApiKey::copy_records,      ApiKey::copy_offsets, ApiKey::copy_access, ApiKey::export_users};
   for (const auto& some : {of_topics(), of_groups(), of_transactions(), of_settings(), of_cluster()}) {
     for (const Without& each : some) {
       SCOPED_TRACE(wire::api_info(each.api).name);

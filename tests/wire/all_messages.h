@@ -15,7 +15,9 @@
 #include "esc/wire/api/api_versions.h"
 #include "esc/wire/api/consumer_group_describe.h"
 #include "esc/wire/api/consumer_group_heartbeat.h"
+#include "esc/wire/api/copy_access.h"
 #include "esc/wire/api/copy_offsets.h"
+#include "esc/wire/api/export_users.h"
 #include "esc/wire/api/copy_records.h"
 #include "esc/wire/api/copy_topics.h"
 #include "esc/wire/api/create_acls.h"
@@ -131,7 +133,7 @@ void for_each_own_message(Visit&& visit) {
       MoveReplicasRequest, MoveReplicasResponse, SplitRaftGroupRequest, SplitRaftGroupResponse,
       UpgradeRequest, UpgradeResponse, AlterMirrorRequest, AlterMirrorResponse, DescribeMirrorsRequest,
       DescribeMirrorsResponse, MirrorProgressRequest, MirrorProgressResponse, CopyTopicsRequest,
-      CopyTopicsResponse, CopyRecordsRequest, CopyRecordsResponse, CopyOffsetsRequest, CopyOffsetsResponse>();
+      CopyTopicsResponse, CopyRecordsRequest, CopyRecordsResponse, CopyOffsetsRequest, CopyOffsetsResponse, CopyAccessRequest, CopyAccessResponse, ExportUsersRequest, ExportUsersResponse>();
 }
 
 }  // namespace esc::wire::test

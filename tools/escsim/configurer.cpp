@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "esc/catalog/node_settings.h"
 #include "esc/wire/api/incremental_alter_configs.h"
 
 namespace esc::escsim {
@@ -13,7 +14,6 @@ using wire::ErrorCode;
 constexpr Nanos kConfigRetry = 50 * kMillisecond;
 constexpr Nanos kConfigLost = 4 * kSecond;  // what has not come true by then never will
 constexpr std::int16_t kAlterVersion = 1;
-constexpr std::int8_t kTopicResource = 2;
 constexpr std::int64_t kWeekMs = 7 * 24 * 3600 * 1000LL;
 
 // Somebody else is to be asked, or later.
@@ -60,7 +60,7 @@ void Configurer::ask() {
   configs[1].name = "segment.ms";
   configs[1].value = std::string_view(ms);
   wire::IncrementalAlterConfigsRequest::Resource resources[] = {{}};
-  resources[0].resource_type = kTopicResource;
+  resources[0].resource_type = catalog::kResourceTopic;
   resources[0].resource_name = topic_;
   resources[0].configs = configs;
   wire::IncrementalAlterConfigsRequest request;

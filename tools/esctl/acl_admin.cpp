@@ -133,9 +133,7 @@ Result<ServerKind> identify_server(Client& client) {
   const auto reply = client.call<wire::ApiVersionsResponse>(
       wire::ApiVersionsRequest{.client_software_name = "esctl", .client_software_version = "1"});
   if (!reply) return std::unexpected(reply.error());
-  for (const auto& feature : reply->message.finalized_features)
-    if (feature.name == "metadata.version") return ServerKind{.metadata_version = feature.max_version_level};
-  return ServerKind{.is_escd = !reply->message.finalized_features.empty()};
+  return ServerKind::of(reply->message);
 }
 
 Result<Acls> fetch_acls(Client& client) {

@@ -185,24 +185,7 @@ Result<std::set<auth::Acl>> acls_in(const AclWords& words, auth::Permission perm
 }
 
 std::string resource_text(const AclResource& resource) {
-  const std::string type = type_text(resource.type);
-  if (resource.type == ResourceType::cluster) return type;
-  if (resource.pattern == auth::PatternType::prefixed) return fmt::format("{}s {}*", type, resource.name);
-  if (resource.name == auth::kWildcard) return fmt::format("all {}s", type);
-  return fmt::format("{} {}", type, resource.name);
-}
-
-std::string type_text(ResourceType type) {
-  switch (type) {
-    case ResourceType::topic: return "topic";
-    case ResourceType::group: return "group";
-    case ResourceType::cluster: return "cluster";
-    case ResourceType::transactional_id: return "transactional id";
-    case ResourceType::delegation_token: return "delegation token";
-    case ResourceType::user: return "user";
-    case ResourceType::any: break;
-  }
-  return fmt::format("type {}", std::to_underlying(type));
+  return auth::resource_text(resource.type, resource.pattern, resource.name);
 }
 
 std::string operation_text(Operation operation) {

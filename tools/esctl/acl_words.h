@@ -40,10 +40,7 @@ struct AclResource {
 // Combines each operation with the resources that support it. The error names an argument that does not fit.
 [[nodiscard]] Result<std::set<auth::Acl>> acls_in(const AclWords& words, auth::Permission permission);
 
-// Returns text such as "topic orders", "topics a.*", "all topics" or "cluster".
 [[nodiscard]] std::string resource_text(const AclResource& resource);
-// Returns a name such as "topic", or "type 9" for a type that this release does not know.
-[[nodiscard]] std::string type_text(auth::ResourceType type);
 // Returns the operation's name on the command line.
 [[nodiscard]] std::string operation_text(auth::Operation operation);
 

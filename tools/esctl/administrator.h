@@ -8,6 +8,7 @@
 
 #include "client.h"
 #include "commands.h"
+#include "esc/client/server_kind.h"
 #include "esc/wire/api/describe_users.h"
 
 namespace esc::esctl {
@@ -27,12 +28,7 @@ namespace esc::esctl {
 [[nodiscard]] Result<bool> lock_user(Client& client, const std::string& name);
 [[nodiscard]] Result<Reply<wire::DescribeUsersResponse>> describe_user(Client& client, wire::String name);
 
-struct ServerKind {
-  // True for escd from feature level 2 on. Kafka closes the connection at a request for one of escd's own
-  // APIs.
-  bool is_escd = false;
-  std::int16_t metadata_version = 0;  // of Kafka with KRaft
-};
+using client::ServerKind;
 [[nodiscard]] Result<ServerKind> identify_server(Client& client);
 
 // Returns all ACLs of the server, which may be escd or Apache Kafka.

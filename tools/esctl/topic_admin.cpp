@@ -8,6 +8,7 @@
 
 #include "cluster_client.h"
 #include "commands.h"
+#include "esc/catalog/node_settings.h"
 #include "esc/wire/api/create_partitions.h"
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/delete_topics.h"
@@ -113,9 +114,8 @@ Status fill_from(const Options& options, TopicCreateOptions& topic) {
   if (topic.partitions < 0) topic.partitions = static_cast<std::int32_t>(leaders->leaders.size());
   auto client = connect_any(options.addresses(), deadline);
   if (!client) return std::unexpected(client.error());
-  constexpr std::int8_t kTopicResource = 2;
   constexpr std::int8_t kSetForTopic = 1;  // config_source
-  const wire::DescribeConfigsRequest::Resource wanted{.resource_type = kTopicResource,
+  const wire::DescribeConfigsRequest::Resource wanted{.resource_type = catalog::kResourceTopic,
                                                       .resource_name = topic.like};
   const auto reply =
       client->call<wire::DescribeConfigsResponse>(wire::DescribeConfigsRequest{.resources = {&wanted, 1}});

@@ -9,6 +9,7 @@
 #include "cluster_client.h"
 #include "commands.h"
 #include "descriptions.h"
+#include "esc/catalog/node_settings.h"
 #include "esc/base/moment.h"
 #include "esc/client/partition_sizes.h"
 #include "esc/wire/api/describe_configs.h"
@@ -28,7 +29,6 @@ namespace {
 using Topic = wire::MetadataResponse::Topic;
 using Offsets = std::vector<std::int64_t>;  // by position in the metadata; -1 = unknown
 
-constexpr std::int8_t kTopicResource = 2;
 constexpr std::size_t kTopicsPerDescription = 200;
 
 std::string uuid_text(const wire::Uuid& id) {
@@ -117,7 +117,7 @@ Json size_json(std::int64_t bytes) {
 Result<Reply<wire::DescribeConfigsResponse>> fetch_configs(Session& session, const TopicMaps& topics) {
   std::vector<wire::DescribeConfigsRequest::Resource> resources;
   for (const auto& [name, map] : topics)
-    resources.push_back({.resource_type = kTopicResource, .resource_name = name});
+    resources.push_back({.resource_type = catalog::kResourceTopic, .resource_name = name});
   const auto client = session.any();
   if (!client) return std::unexpected(client.error());
   return (*client)->call<wire::DescribeConfigsResponse>(wire::DescribeConfigsRequest{.resources = resources});

@@ -4,15 +4,16 @@
 // import that fails halfway therefore grants nothing that the source forbids, and the same command completes
 // it.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
-#include "acl_import.h"
 #include "administrator.h"
 #include "commands.h"
 #include "esc/base/setting_aliases.h"
+#include "esc/client/acl_import.h"
 #include "esc/wire/api/alter_client_quotas.h"
 #include "esc/wire/api/describe_client_quotas.h"
 #include "esc/wire/api/describe_configs.h"
@@ -26,7 +27,6 @@ namespace esc::esctl {
 namespace {
 
 constexpr std::size_t kAclsPerRequest = 300;
-constexpr std::int16_t kMetadataVersionWithRanges = 32;  // Kafka 4.4-IV1
 
 // Maps each entity type to its name. An entry without a name is the default.
 using QuotaOwner = std::map<std::string, std::optional<std::string>>;
@@ -35,7 +35,7 @@ using QuotaTable = std::map<QuotaOwner, std::map<std::string, double>>;
 struct ImportSource {
   std::vector<std::string> users;  // those with SCRAM credentials that are not locked
   std::set<std::string> locked;    // only escd can lock a user
-  AclImport acls;
+  client::AclImport acls;
   Result<QuotaTable> quotas;
 };
 
@@ -52,12 +52,6 @@ struct ImportReport {
   std::size_t quotas = 0;
   std::vector<std::string> left_out;
 };
-
-HostMatching host_matching_of(const ServerKind& source) {
-  if (source.is_escd) return HostMatching::native;
-  return source.metadata_version >= kMetadataVersionWithRanges ? HostMatching::text_and_ranges
-                                                               : HostMatching::text;
-}
 
 Result<QuotaTable> all_quotas(Client& client, bool* is_denied = nullptr) {
   const auto reply = client.call<wire::DescribeClientQuotasResponse>(wire::DescribeClientQuotasRequest{});
@@ -112,9 +106,12 @@ Result<ImportSource> read_source(const Options& options, const UserImportOptions
     if (!source.locked.contains(std::string(user.user))) source.users.emplace_back(user.user);
   const auto rules = fetch_acls(*kafka);
   if (!rules) return std::unexpected(rules.error());
-  auto acls = plan_acl_import(*rules, host_matching_of(*kind), from.with_groups);
-  if (!acls) return std::unexpected(acls.error());
-  source.acls = *std::move(acls);
+  source.acls = client::plan_acl_import(*rules, client::host_matching_of(*kind), from.with_groups,
+                                        "add --with-groups if the user groups of both clusters have the same members");
+  if (!source.acls.unenforceable.empty())
+    return fail(Errc::unsupported,
+                fmt::format("nothing was imported, because this cluster cannot enforce the following DENY ACLs. Replace or "
+                            "remove them at the source, then import again:\n  {}", fmt::join(source.acls.unenforceable, "\n  ")));
   kafka->set_deadline(options.deadline());
   // Earlier releases imported without DescribeConfigs, so a denial only leaves the quotas out.
   bool is_denied = false;

@@ -50,6 +50,10 @@ enum class Permission : std::int8_t { any = 1, deny = 2, allow = 3 };
 // Returns Kafka's name, such as "Read" or "Topic", or "Unknown" for a value that Kafka does not define.
 [[nodiscard]] std::string_view name_of(Operation operation);
 [[nodiscard]] std::string_view name_of(ResourceType type);
+// Returns a name such as "topic", or "type 9" for a type that this release does not know.
+[[nodiscard]] std::string type_text(ResourceType type);
+// Returns text such as "topic orders", "topics a.*", "all topics" or "cluster".
+[[nodiscard]] std::string resource_text(ResourceType type, PatternType pattern, const std::string& name);
 
 // The name of the only cluster resource.
 inline constexpr std::string_view kClusterName = "kafka-cluster";

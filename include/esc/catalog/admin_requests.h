@@ -197,10 +197,19 @@ struct CopyTopic {
   TopicId source_id{};
   std::int32_t partitions = 0;
   TopicOverrides settings{};  // the effective values
+  TopicId reclaimed{};  // a reverse mirror makes the topic with this id follow instead of creating one
   bool operator==(const CopyTopic&) const = default;
   static void describe(auto& fields, auto& self) {
-    fields(self.mirror, self.topic, self.source_id, self.partitions, self.settings);
+    fields(self.mirror, self.topic, self.source_id, self.partitions, self.settings, self.reclaimed);
   }
+};
+
+// One step of plan_access_copy().
+struct CopyAccess {
+  static constexpr bool kRepeatable = true;
+  command::CopyAccess change{};
+  bool operator==(const CopyAccess&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.change); }
 };
 
 // The result of an admin request.
@@ -220,7 +229,7 @@ struct AdminOutcome {
 struct CatalogRequest {
   using Asked = std::variant<CreateTopic, DeleteTopic, AddPartitions, ConfigureTopic, ConfigureOwner,
                              ChooseLeader, RaiseRaftGroupCount, ChangeUser, RemoveUser, ChangeAcls,
-                             ChangeQuota, EndSession, MoveReplicas, SplitRaftGroup, ChangeMirror, CopyTopic>;
+                             ChangeQuota, EndSession, MoveReplicas, SplitRaftGroup, ChangeMirror, CopyTopic, CopyAccess>;
   Asked asked{};
   AdminOutcome outcome{};
   bool settled = false;  // the outcome is final, so the request must not be forwarded again

@@ -48,6 +48,15 @@ struct GroupContents {
   std::map<std::size_t, std::uint32_t> by_factor{};
 };
 
+// The ACLs, quotas and users that a mirror has copied, and may therefore change. A client's change of an entry
+// ends this ownership. Only an ACL can belong to several mirrors.
+struct CopiedAccess {
+  std::set<auth::Acl> acls{};
+  std::set<QuotaEntity> quotas{};
+  std::set<std::string> users{};
+  static void describe(auto& fields, auto& self) { fields(self.acls, self.quotas, self.users); }
+};
+
 class Catalog {
  public:
   Catalog() = default;
@@ -105,6 +114,9 @@ class Catalog {
   // Returns null if the mirror does not exist.
   [[nodiscard]] const Mirror* find_mirror(std::string_view name) const;
   [[nodiscard]] const Mirror* find_mirror(Index id) const;
+  [[nodiscard]] const CopiedAccess& copied_access(Index mirror) const;
+  // Returns true if any mirror owns the ACL.
+  [[nodiscard]] bool is_copied(const auth::Acl& acl) const;
   // Returns an exclusive upper bound on the ids of the Raft groups that contain partitions.
   [[nodiscard]] RaftGroupId groups_used() const { return groups_used_; }
   [[nodiscard]] const GroupContents& contents(RaftGroupId group) const;
@@ -137,6 +149,8 @@ class Catalog {
   CatalogChange apply_change(const command::DeleteMirror& command);
   CatalogChange apply_change(command::CreateCopy command);
   CatalogChange apply_change(const command::Promote& command);
+  CatalogChange apply_change(command::UpdateCopy command);
+  CatalogChange apply_change(const command::CopyAccess& command);
   // Returns the origins of the topics that mirrors have created.
   [[nodiscard]] std::vector<std::pair<TopicId, TopicSource>> topic_sources() const;
   void load_level_4(ByteReader& reader);
@@ -162,6 +176,7 @@ class Catalog {
   std::size_t acl_count_ = 0;
   Quotas quotas_;
   std::map<std::string, Mirror, std::less<>> mirrors_;
+  std::map<Index, CopiedAccess> copied_access_;  // by mirror id
   RaftGroupId groups_used_;
   std::map<RaftGroupId, GroupContents> contents_;
   Index applied_;

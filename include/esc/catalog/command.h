@@ -140,6 +140,31 @@ struct QuotaEntity {
 // Pairs of a Kafka quota key and a positive limit, sorted by key.
 using QuotaValues = std::vector<std::pair<std::string, double>>;
 
+// Identifies ACLs, quotas and users.
+struct AccessKeys {
+  std::vector<auth::Acl> acls{};
+  std::vector<QuotaEntity> quotas{};
+  std::vector<std::string> users{};
+  bool operator==(const AccessKeys&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.acls, self.quotas, self.users); }
+};
+
+// ACLs, quotas and users with their contents.
+struct AccessValues {
+  struct WholeUser : User {
+    static void describe(auto& fields, auto& self) {
+      User::describe(fields, self);
+      fields(self.origin, self.groups);
+    }
+  };
+
+  std::vector<auth::Acl> acls{};
+  std::vector<std::pair<QuotaEntity, QuotaValues>> quotas{};
+  std::vector<WholeUser> users{};
+  bool operator==(const AccessValues&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.acls, self.quotas, self.users); }
+};
+
 namespace command {
 
 struct CreateTopic {
@@ -309,6 +334,27 @@ struct Promote {
   static void describe(auto& fields, auto& self) { fields(self.mirror, self.promotion); }
 };
 
+// Replaces the overrides and the source of a topic. A topic that did not follow begins to follow.
+struct UpdateCopy {
+  TopicId topic{};
+  Settings overrides;
+  TopicSource source;
+
+  static void describe(auto& fields, auto& self) {
+    fields(self.topic, self.overrides, self.source.mirror, self.source.id, self.source.compacts_from);
+  }
+};
+
+// Removes entries that the mirror owns, and then adds entries, which the mirror owns afterward.
+struct CopyAccess {
+  Index mirror{};
+  AccessKeys removed{};
+  AccessValues added{};
+
+  bool operator==(const CopyAccess&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.mirror, self.removed, self.added); }
+};
+
 }  // namespace command
 
 // The first byte of an encoded command is the 1-based position of its type in this list. New commands must
@@ -319,7 +365,7 @@ using CatalogCommand =
                  command::SetRaftGroupCount, command::SetUser, command::DeleteUser, command::ChangeAcls,
                  command::SetQuota, command::SetUserOfLevel4, command::SetLogouts, command::BeginMove,
                  command::SettleMembers, command::BeginSplit, command::FinishSplit, command::SetDraining,
-                 command::SetMirror, command::DeleteMirror, command::CreateCopy, command::Promote>;
+                 command::SetMirror, command::DeleteMirror, command::CreateCopy, command::Promote, command::UpdateCopy, command::CopyAccess>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.

@@ -21,6 +21,22 @@ inline constexpr std::array<std::string_view, 5> kQuotaKeys = {
     "producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate",
     "connection_creation_rate"};
 
+// Maps a Kafka entity type to a field of QuotaEntity.
+struct EntityPart {
+  std::string_view type;
+  std::uint8_t bit;
+  std::string QuotaEntity::* name;
+
+  // Returns the value of the field for a name in a request.
+  [[nodiscard]] std::string stored_name(std::string_view given) const;
+};
+inline constexpr std::array kEntityParts = {EntityPart{"user", QuotaEntity::kUser, &QuotaEntity::user},
+    EntityPart{"client-id", QuotaEntity::kClient, &QuotaEntity::client},
+    EntityPart{"ip", QuotaEntity::kAddress, &QuotaEntity::address}};
+
+// Returns null for an unknown entity type.
+[[nodiscard]] const EntityPart* find_entity_part(std::string_view type);
+
 // Returns the reason why the entity is invalid, or an empty string if it is valid.
 [[nodiscard]] std::string entity_problem(const QuotaEntity& entity);
 // Returns the reason why the quota is invalid for the entity, or an empty string if it is valid.

@@ -32,6 +32,7 @@ struct ValidationContext {
   FeatureLevel level{};
   WallMs now = 0;
   std::vector<RaftGroupId> groups_in_use{};  // the Raft groups that can receive new partitions; not empty
+  std::function<bool(RaftGroupId)> had_leader = [](RaftGroupId) { return true; };
   // After a forced reconfiguration of Raft group 0, the other Raft groups may have partitions that the
   // catalog has lost. This map then has the highest partition id of each Raft group with a leader. It is
   // empty otherwise.

@@ -99,8 +99,8 @@ class Coordinator {
   void forget_offsets(Token token, std::string_view group, const std::vector<OffsetName>& offsets,
                       std::vector<wire::ErrorCode>& codes);
   // Sets and deletes offsets for a mirror, as in encode_copy(). Responds with DUPLICATE_RESOURCE (92) if the
-  // group exists and the mirror does not own it, and with FENCED_LEADER_EPOCH (74) after a later round.
-  void copy_offsets(Token token, std::string_view group, const CopyMark& mark,
+  // group exists and the mirror cannot own it, and with FENCED_LEADER_EPOCH (74) after a later round.
+  void copy_offsets(Token token, std::string_view group, const CopyMark& mark, bool reclaims,
                     const std::vector<OffsetToCommit>& offsets);
   // Proposes to delete the group's offsets for a deleted topic. There is no response.
   void forget_topic(std::string_view group, std::string_view topic);

@@ -19,6 +19,7 @@
 // Commands are validated before they are proposed, so such a command must come from a later release.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -89,10 +90,6 @@ struct TopicOffsets {
 struct CopyMark {
   std::uint64_t mirror = 0;  // 0 if no mirror has created the group, or a client has changed it since
   std::uint64_t round = 0;
-
-  [[nodiscard]] bool accepts(const CopyMark& next) const {
-    return next.mirror == mirror && next.round >= round;
-  }
 };
 
 struct StoredGroup {
@@ -107,7 +104,14 @@ struct StoredGroup {
   std::int64_t empty_since_ms = 0;  // log time; meaningful only while the group has no members
   std::map<std::string, TopicOffsets, std::less<>> topics;
   CopyMark copy;  // offsets do not expire while a mirror owns the group
+  std::uint64_t released_by = 0;  // the last mirror that has owned the group, once `copy` is cleared
   [[nodiscard]] bool empty() const { return members.empty() && consumers.empty(); }
+  // Returns true if a round may change the group. A round that `reclaims` may also take over an empty group,
+  // unless its mirror or a later one has owned that group before.
+  [[nodiscard]] bool accepts(const CopyMark& next, bool reclaims) const {
+    if (next.mirror == copy.mirror) return next.round >= copy.round;
+    return reclaims && empty() && next.mirror > std::max(copy.mirror, released_by);
+  }
 };
 
 // --- Commands. Each encoder appends to `out`. ---
@@ -157,7 +161,7 @@ void encode_remove(std::string_view group, std::vector<std::byte>& out);
 void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out);
 
 // Encodes a copy command. An offset of -1 is deleted.
-void encode_copy(std::string_view group, const CopyMark& mark, const std::vector<OffsetToCommit>& offsets,
+void encode_copy(std::string_view group, const CopyMark& mark, bool reclaims, const std::vector<OffsetToCommit>& offsets,
                  std::vector<std::byte>& out);
 void encode_release(std::string_view group, std::vector<std::byte>& out);
 

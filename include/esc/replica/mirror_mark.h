@@ -36,11 +36,17 @@ struct MirrorMark {
   bool diverged = false;               // the source has lost records that were copied
   std::int64_t missed = 0;             // offsets that the source deleted before they were copied
   std::vector<LogStart> log_starts{};  // the source's log start offsets that wait for the delay, ascending
+  // A reverse mirror has reclaimed the partition with its records, and has not compared the ends yet.
+  bool unconfirmed = false;
+  bool lacks_tombstones = false;  // the source may have removed a tombstone before it was copied
+  // These two fields are also set by a promotion, for a later reverse mirror.
+  Offset common_end{-1};  // the end of the records that both clusters had at the promotion, or -1 if unknown
+  WallMs complete_at = 0;  // the copy needs no tombstone that the source wrote before this time
 
   bool operator==(const MirrorMark&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.since, self.follows, self.writable_from, self.source_epoch, self.has_copied, self.diverged,
-           self.missed, self.log_starts);
+           self.missed, self.log_starts, self.unconfirmed, self.lacks_tombstones, self.common_end, self.complete_at);
   }
 };
 
@@ -48,14 +54,23 @@ struct CopyChange {
   Index since;  // the condition of every change: the partition follows, and its mark has this index
 
   // If `end` is not negative, the partition log must end there with `previous_epoch`. The leader then makes
-  // one of three changes. It records that the source has `diverged`, or fills the offsets up to `skip_to`,
-  // which the source has deleted, or appends `batches`, after which the source's epoch is `source_epoch`.
+  // one of four changes. It `confirms` a reclaimed partition if the log ends at `source_end`, and stops it
+  // otherwise. Or it records that the source has `diverged`, or fills the offsets up to `skip_to`, or appends
+  // `batches`, after which the source's epoch is `source_epoch`.
   Offset end{-1};
   std::int32_t previous_epoch = -1;
   bool diverged = false;
   Offset skip_to{-1};
   ByteView batches{};  // must have valid checksums and no producer, and continue the log without a gap
   std::int32_t source_epoch = -1;
+  bool lacks_tombstones = false;
+  bool confirms = false;
+
+  // The source's log ended at `source_end` at the time `source_end_at`. If `end` is negative and the copy has
+  // reached that offset, the mark takes the time, at most once per `mark_interval_ms`.
+  Offset source_end{-1};
+  WallMs source_end_at = 0;
+  std::int64_t mark_interval_ms = 0;
 
   // If `end` is negative, this offset becomes the log start offset after the delay. Each such change also
   // applies the earlier offsets whose delay has passed. A negative offset changes nothing.

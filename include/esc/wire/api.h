@@ -90,7 +90,9 @@ namespace esc::wire {
   api(mirror_progress,               "MirrorProgress",              20014, 0,  0,              0, 0) \
   api(copy_topics,                   "CopyTopics",                  20015, 0,  0,              0, 0) \
   api(copy_records,                  "CopyRecords",                 20016, 0,  0,              0, 0) \
-  api(copy_offsets,                  "CopyOffsets",                 20017, 0,  0,              0, 0)
+  api(copy_offsets,                  "CopyOffsets",                 20017, 0,  0,              0, 0) \
+  api(copy_access,                   "CopyAccess",                  20018, 0,  0,              0, 0) \
+  api(export_users,                  "ExportUsers",                 20019, 0,  0,              0, 0)
 // clang-format on
 
 #define ESC_API_KEY(name, text, key, ...) name = key,

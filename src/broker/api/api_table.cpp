@@ -138,6 +138,8 @@ constexpr std::array<ApiRules, wire::kApis.size()> kApiRules = {
     ESC_API(copy_topics, kAclInHandler),
     ESC_API(copy_records, kAclInHandler),
     ESC_API(copy_offsets, kAclInHandler),
+    ESC_API(copy_access, kAclInHandler),
+    ESC_API(export_users, kAclInHandler),
 };
 
 #undef ESC_API

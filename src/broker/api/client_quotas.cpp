@@ -1,15 +1,14 @@
 // Handles DescribeClientQuotas and AlterClientQuotas. The catalog stores the quotas, and changes go to the
 // controller as admin requests.
 #include <algorithm>
-#include <array>
 #include <memory>
 
 #include "../admin/admin_audit.h"
 #include "../core/access.h"
 #include "../requests/respond.h"
 #include "client_call.h"
-#include "esc/auth/acl.h"
 #include "esc/base/text.h"
+#include "esc/catalog/quota_keys.h"
 #include "esc/wire/api/alter_client_quotas.h"
 #include "esc/wire/api/describe_client_quotas.h"
 #include "handlers.h"
@@ -20,28 +19,6 @@ namespace {
 using wire::ErrorCode;
 
 constexpr FeatureLevel kLevelOfQuotas{3};
-
-// Maps a Kafka entity type to a field of QuotaEntity.
-struct EntityPart {
-  std::string_view type;
-  std::uint8_t bit;
-  std::string catalog::QuotaEntity::* name;
-};
-constexpr std::array kEntityParts = {
-    EntityPart{"user", catalog::QuotaEntity::kUser, &catalog::QuotaEntity::user},
-    EntityPart{"client-id", catalog::QuotaEntity::kClient, &catalog::QuotaEntity::client},
-    EntityPart{"ip", catalog::QuotaEntity::kAddress, &catalog::QuotaEntity::address}};
-
-// Returns null for an unknown entity type.
-const EntityPart* find_part(std::string_view type) {
-  const auto* const part = std::ranges::find(kEntityParts, type, &EntityPart::type);
-  return part == kEntityParts.end() ? nullptr : part;
-}
-
-std::string name_in_quota(const EntityPart& part, std::string_view name) {
-  if (part.bit != catalog::QuotaEntity::kAddress) return std::string(name);
-  return auth::canonical_host(name).value_or(std::string(name));
-}
 
 // --- changes ----------------------------------------------------------------------------------------------
 
@@ -62,7 +39,7 @@ catalog::CatalogRequest quota_request(const wire::AlterClientQuotasRequest::Entr
   catalog::ChangeQuota wanted;
   std::string problem;
   for (const auto& [type, name] : asked.entity) {
-    const EntityPart* const part = find_part(type);
+    const catalog::EntityPart* const part = catalog::find_entity_part(type);
     if (part == nullptr)
       problem = "the entity type must be user, client-id or ip, not " + shown(type);
     else if ((wanted.entity.named & part->bit) != 0)
@@ -71,7 +48,7 @@ catalog::CatalogRequest quota_request(const wire::AlterClientQuotasRequest::Entr
       problem = "the " + std::string(type) + " has an empty name; use null for the default entity";
     if (part == nullptr || !problem.empty()) break;
     wanted.entity.named = static_cast<std::uint8_t>(wanted.entity.named | part->bit);
-    if (name) wanted.entity.*part->name = name_in_quota(*part, *name);
+    if (name) wanted.entity.*part->name = part->stored_name(*name);
   }
   for (const auto& op : asked.ops)
     wanted.changes.push_back({.key = std::string(op.key), .value = op.value, .removed = op.remove});
@@ -127,7 +104,7 @@ FilterProblem filter_problem(const QuotaFilter& filter) {
   using Entity = catalog::QuotaEntity;
   std::uint32_t named = 0;
   for (const auto& [type, match, name] : filter.components) {
-    const EntityPart* const part = find_part(type);
+    const catalog::EntityPart* const part = catalog::find_entity_part(type);
     if (type.empty()) return {ErrorCode::invalid_request, "the filter has an entity without a type"};
     if (part == nullptr)
       return {ErrorCode::unsupported_version, "the entity type must be user, client-id or ip"};
@@ -146,12 +123,12 @@ FilterProblem filter_problem(const QuotaFilter& filter) {
 bool passes(const QuotaFilter& filter, const catalog::QuotaEntity& entity) {
   std::uint32_t named = 0;
   for (const auto& [type, match, name] : filter.components) {
-    const EntityPart& part = *find_part(type);
+    const catalog::EntityPart& part = *catalog::find_entity_part(type);
     named |= part.bit;
     if ((entity.named & part.bit) == 0) return false;
     const std::string& own = entity.*part.name;
     if (static_cast<Match>(match) == Match::is_default && !own.empty()) return false;
-    if (name && (own.empty() || own != name_in_quota(part, *name))) return false;
+    if (name && (own.empty() || own != part.stored_name(*name))) return false;
   }
   return !filter.strict || entity.named == named;
 }
@@ -194,7 +171,7 @@ void handle_describe_client_quotas(Broker& broker, Request& request) {
   for (const auto& [entity, quotas] : broker.context().cluster().catalog().quotas()) {
     if (!passes(*asked, entity)) continue;
     std::vector<Response::Entity>& parts = entities.emplace_back();
-    for (const EntityPart& part : kEntityParts) {
+    for (const catalog::EntityPart& part : catalog::kEntityParts) {
       if ((entity.named & part.bit) == 0) continue;
       const std::string& name = entity.*part.name;
       parts.push_back({.entity_type = part.type});

@@ -17,44 +17,35 @@ using DescribedMirrors = wire::DescribeMirrorsResponse;
 // Limits the text of an AlterMirror request, so that it can be forwarded to the controller.
 constexpr std::size_t kMirrorRequestBytesMax = 256 * kKiB;
 
-NamePatterns patterns_of(wire::Array<wire::String> patterns) {
-  return {patterns.begin(), patterns.end()};
-}
-
 catalog::ChangeMirror change_of(const wire::AlterMirrorRequest& asked) {
-  const wire::MirrorDefinition& given = asked.mirror;
   catalog::ChangeMirror change{.action = static_cast<wire::MirrorAction>(asked.action),
-                               .mirror = {.name = std::string(given.name),
-                                          .source = std::string(given.source),
-                                          .credentials = std::string(given.credentials),
-                                          .cluster_id = std::string(given.cluster_id),
-                                          .bytes_per_second = given.bytes_per_second,
-                                          .delete_delay_ms = given.delete_delay_ms},
+                               .mirror = catalog::Mirror::of(asked.mirror),
                                .open = asked.open,
                                .topic = asked.topic_id.bytes};
-  if (change.action == wire::MirrorAction::promote) {
-    change.promotion = {patterns_of(given.topics), patterns_of(given.groups), asked.gap, asked.keep};
-  } else {
-    change.mirror.topics = {patterns_of(given.topics), patterns_of(given.excluded_topics)};
-    change.mirror.groups = {patterns_of(given.groups), patterns_of(given.excluded_groups)};
-  }
+  if (change.action == wire::MirrorAction::promote)
+    change.promotion = {std::exchange(change.mirror.topics, {}).included,
+                        std::exchange(change.mirror.groups, {}).included, asked.gap, asked.keep};
   return change;
 }
 
-// A following partition that a core leads.
+// A copied partition that a core leads.
 struct LedCopy {
   TopicId topic;
   Index since;
   DescribedMirrors::Partition partition;
 };
 
-std::vector<LedCopy> led_copies(const CoreContext& context) {
+// A promotion counts only after its commit, because another leader could copy more records before it.
+std::vector<LedCopy> led_copies(const CoreContext& context, wire::DescribeMirrorsRequest wanted) {
   std::vector<LedCopy> copies;
   for (const replica::RaftGroup* const group : context.local_groups()) {
     if (!group->leading()) continue;
     for (const replica::Partition* const partition : group->partitions()) {
       const replica::MirrorMark& mark = partition->mirror_mark(group->term());
-      if (!mark.follows || partition->leaving()) continue;
+      const bool is_wanted = mark.follows ? wanted.include_partitions
+                                          : wanted.include_promoted && mark.since != Index(0) &&
+                                                mark.since == partition->mirror_mark(Term(0)).since;
+      if (!is_wanted || partition->leaving()) continue;
       copies.push_back({partition->identity().topic_id,
                         mark.since,
                         {.index = partition->identity().index,
@@ -62,7 +53,7 @@ std::vector<LedCopy> led_copies(const CoreContext& context) {
                          .end = partition->next_offset().value(),
                          .source_epoch = mark.source_epoch,
                          .diverged = mark.diverged,
-                         .missed = mark.missed}});
+                         .missed = mark.missed, .unconfirmed = mark.unconfirmed, .common_end = mark.common_end.value(), .complete_at_ms = mark.complete_at}});
     }
   }
   return copies;
@@ -71,7 +62,7 @@ std::vector<LedCopy> led_copies(const CoreContext& context) {
 // Builds a DescribeMirrors response, whose texts point into the catalog.
 class MirrorDescriber {
  public:
-  explicit MirrorDescriber(const CoreContext& context) : context_(context) {}
+  MirrorDescriber(const CoreContext& context, bool lists_promoted) : context_(context), lists_promoted_(lists_promoted) {}
 
   void add(const std::vector<LedCopy>& copies) {
     for (const LedCopy& copy : copies) partitions_[{copy.topic, copy.since}].push_back(copy.partition);
@@ -85,27 +76,33 @@ class MirrorDescriber {
     const bool is_controller = controller.leader == context_.options().node;
     return {.cluster_id = context_.options().cluster_id,
             .controller_term = is_controller ? static_cast<std::int64_t>(controller.term.value()) : -1,
-            .mirrors = mirrors_};
+            .mirrors = mirrors_, .promoted = promoted_};
   }
 
  private:
   void add(const TopicView& view) {
     const catalog::Topic& topic = *view.topic;
     if (topic.source.since == Index(0)) return;
-    topics_[topic.source.mirror].push_back(
-        {.name = topic.name,
+    DescribedMirrors::Topic described{.name = topic.name,
          .id = to_uuid(topic.id),
          .source_id = to_uuid(topic.source.id),
          .partition_count = static_cast<std::int32_t>(topic.partitions.size()),
          .follows = topic.source.follows,
          .compacted = view.settings.cleanup_compact,
+.delete_retention_ms = view.settings.delete_retention_ms,
+.compacts_from_ms = topic.source.compacts_from,
          .since = static_cast<std::int64_t>(topic.source.since.value()),
-         .partitions = partitions_[{topic.id, topic.source.since}]});
+         .partitions = partitions_[{topic.id, topic.source.since}]};
+    if (!described.follows && lists_promoted_) promoted_.push_back(described);
+    if (!described.follows) described.partitions = {};
+    topics_[topic.source.mirror].push_back(described);
   }
   wire::Array<wire::String> list(const NamePatterns& patterns) {
     return patterns_.emplace_back(patterns.begin(), patterns.end());
   }
   wire::MirrorDefinition definition_of(const catalog::Mirror& mirror) {
+    auto& skips = skips_.emplace_back();
+ for (const auto& skip : mirror.skips) skips.push_back({to_uuid(skip.topic), skip.partition, skip.to});
     return {.name = mirror.name,
             .id = static_cast<std::int64_t>(mirror.id.value()),
             .source = mirror.source,
@@ -117,10 +114,13 @@ class MirrorDescriber {
             .excluded_groups = list(mirror.groups.excluded),
             .bytes_per_second = mirror.bytes_per_second,
             .delete_delay_ms = mirror.delete_delay_ms,
-            .paused = mirror.paused};
+            .paused = mirror.paused, .copies_acls = mirror.copies_acls, .copies_users = mirror.copies_users, .reverse = mirror.reverse, .skips = skips};
   }
 
   const CoreContext& context_;
+  const bool lists_promoted_;
+  std::vector<DescribedMirrors::Topic> promoted_;
+  std::vector<std::vector<wire::MirrorDefinition::Skip>> skips_;
   std::map<std::pair<TopicId, Index>, std::vector<DescribedMirrors::Partition>> partitions_;
   std::map<Index, std::vector<DescribedMirrors::Topic>> topics_;
   std::vector<std::vector<wire::String>> patterns_;
@@ -158,11 +158,11 @@ void handle_describe_mirrors(Broker& broker, Request& request) {
   if (asked == nullptr) return;
   ask_every_core(
       broker.context().router(),
-      [wanted = asked->include_partitions](CoreContext& core) {
-        return wanted ? led_copies(core) : std::vector<LedCopy>();
+      [wanted = *asked](CoreContext& core) {
+        return wanted.include_partitions || wanted.include_promoted ? led_copies(core, wanted) : std::vector<LedCopy>();
       },
-      [&broker, &request](const auto& cores) {
-        MirrorDescriber describer(broker.context());
+      [&broker, &request, lists_promoted = asked->include_promoted](const auto& cores) {
+        MirrorDescriber describer(broker.context(), lists_promoted);
         for (const auto& core : cores) describer.add(core.answer);
         broker.request_manager().respond(request, describer.response());
       });

@@ -1,9 +1,11 @@
-// Handles CopyTopics, CopyRecords and CopyOffsets, which only the nodes' mirror threads may send
+// Handles CopyTopics, CopyRecords, CopyOffsets and CopyAccess, which only the nodes' mirror threads may send
 // (docs/decisions/0071-mirrors.md).
 #include "../core/scatter.h"
 #include "../groups/coordinators.h"
 #include "../requests/respond.h"
 #include "client_call.h"
+#include "esc/catalog/mirror_access.h"
+#include "esc/wire/api/copy_access.h"
 #include "esc/wire/api/copy_offsets.h"
 #include "esc/wire/api/copy_records.h"
 #include "esc/wire/api/copy_topics.h"
@@ -37,6 +39,11 @@ void finish_copy_topics(Broker& broker, AdminCall& call) {
 }
 
 // --- CopyRecords ---
+
+// The mark of a compacted partition records its last complete time this often, in proportion to
+// delete.retention.ms.
+constexpr std::int64_t kMarksPerDeleteRetention = 8;
+constexpr std::int64_t kMarkIntervalMsMin = 60'000;
 
 struct CopyItem;
 using CopyPart = Part<CopyItem>;
@@ -81,6 +88,11 @@ void prepare_copy(const ClusterView& cluster, const wire::CopyRecordsRequest::Pa
                  .skip_to = Offset(asked.skip_to),
                  .batches = asked.records,
                  .source_epoch = asked.source_epoch,
+.lacks_tombstones = asked.lacks_tombstones,
+.confirms = asked.confirms,
+.source_end = Offset(asked.source_end),
+.source_end_at = asked.source_end_at_ms,
+.mark_interval_ms = std::max(view->settings.delete_retention_ms / kMarksPerDeleteRetention, kMarkIntervalMsMin),
                  .log_start = Offset(asked.log_start),
                  .delete_delay_ms = mirror->delete_delay_ms};
 }
@@ -105,8 +117,9 @@ void on_copy_committed(replica::CommitWaiter& waiter, Errc code) {
   if (code == Errc::ok) {
     const replica::MirrorMark& mark = partition->mirror_mark(item.replica->term());
     if (mark.since != item.change.since) code = Errc::stale_epoch;
-    item.answer->high_watermark = partition->high_watermark().value();
-    item.answer->diverged = mark.diverged;
+    *item.answer = {.high_watermark = partition->high_watermark().value(), .diverged = mark.diverged,
+                    .source_epoch = mark.source_epoch, .unconfirmed = mark.unconfirmed,
+                    .common_end = mark.common_end.value(), .lacks_tombstones = mark.lacks_tombstones};
   }
   if (code != Errc::ok) item.code = code_of_copy(code);
   item.call->visited();
@@ -149,12 +162,13 @@ struct CopyOffsetsState {
 struct CopyOffsetsCall final : CoordinatorCall {
   std::string_view name;
   coord::CopyMark mark;
+  bool reclaims = false;
   std::vector<coord::OffsetToCommit> offsets;
   std::shared_ptr<CopyOffsetsState> state;
   std::size_t slot = 0;
 
   void begin(coord::Coordinator& coordinator) override {
-    coordinator.copy_offsets(token(), name, mark, offsets);
+    coordinator.copy_offsets(token(), name, mark, reclaims, offsets);
   }
   void finish(Broker& broker) override {
     state->results[slot] = std::to_underlying(answer.code);
@@ -167,6 +181,7 @@ wire::ErrorCode resolve_offsets(const catalog::Catalog& catalog, const wire::Cop
   const catalog::Mirror* const mirror = catalog.find_mirror(Index(call.mark.mirror));
   if (mirror == nullptr || mirror->paused || !mirror->groups.selects(asked.name))
     return wire::ErrorCode::policy_violation;
+  call.reclaims = asked.reclaims && mirror->reverse;
   std::string_view name;  // a copy, because the catalog may change while another core uses it
   for (const wire::CopyOffsetsRequest::Offset& offset : asked.offsets) {
     const catalog::Topic* const topic = catalog.find(TopicId(offset.topic_id.bytes));
@@ -184,7 +199,46 @@ wire::ErrorCode resolve_offsets(const catalog::Catalog& catalog, const wire::Cop
   return wire::ErrorCode::none;
 }
 
+// --- CopyAccess ---
+
+struct CopyAccessState {
+  bool is_complete = false;
+  std::span<wire::String> notes;
+};
+
+void finish_copy_access(Broker& broker, AdminCall& call) {
+  const auto& state = *static_cast<CopyAccessState*>(call.request->state);
+  wire::CopyAccessResponse response{.is_complete = state.is_complete, .notes = state.notes};
+  for (const catalog::CatalogRequest& each : call.admin_requests) {
+    if (response.error_code != wire::ErrorCode::none) break;
+    response.error_code = each.outcome.code;
+    response.error_message = each.outcome.message;
+  }
+  broker.request_manager().respond(*call.request, response);
+}
+
 }  // namespace
+
+void handle_copy_access(Broker& broker, Request& request) {
+  const auto* asked = decode_from_node<wire::CopyAccessRequest, wire::CopyAccessResponse>(broker, request);
+  if (asked == nullptr) return;
+  const catalog::Catalog& catalog = broker.context().cluster().catalog();
+  const catalog::Mirror* const mirror = catalog.find_mirror(Index(static_cast<std::uint64_t>(asked->mirror)));
+  const auto wanted = catalog::decode_access_values(asked->wanted);
+  if (mirror == nullptr || !wanted)
+    return broker.request_manager().respond(request, wire::CopyAccessResponse{wire::ErrorCode::invalid_request});
+  catalog::AccessPlan plan = catalog::plan_access_copy(catalog, broker.context().options(), *mirror, *wanted, asked->may_grant);
+  const auto state = request.memory.allocate<CopyAccessState>(1);
+  const auto notes = request.memory.allocate<wire::String>(plan.notes.size());
+  if (state.empty()) return broker.request_manager().protocol_error(request, "no memory for the request");
+  for (std::size_t i = 0; i < notes.size(); ++i) notes[i] = request.memory.keep(plan.notes[i]);
+  state[0] = {plan.is_complete, notes};
+  request.state = state.data();
+  auto call = std::make_unique<AdminCall>(request, &finish_copy_access);
+  for (catalog::CopyAccess& step : plan.steps) call->admin_requests.emplace_back(std::move(step));
+  if (call->admin_requests.empty()) return finish_copy_access(broker, *call);
+  submit_client_call(broker, std::move(call));
+}
 
 void handle_copy_topics(Broker& broker, Request& request) {
   const auto* asked = decode_from_node<wire::CopyTopicsRequest, wire::CopyTopicsResponse>(broker, request);
@@ -193,6 +247,7 @@ void handle_copy_topics(Broker& broker, Request& request) {
   for (const wire::CopyTopicsRequest::Topic& topic : asked->topics) {
     catalog::CopyTopic copy{std::string(asked->mirror), std::string(topic.name), topic.source_id.bytes,
                             topic.partitions};
+    copy.reclaimed = topic.reclaimed.bytes;
     for (const auto& [key, value] : topic.settings) copy.settings.emplace_back(key, value);
     call->admin_requests.emplace_back(std::move(copy));
   }

@@ -9,11 +9,13 @@
 #include "../requests/connection.h"
 #include "../requests/respond.h"
 #include "client_call.h"
+#include "esc/catalog/mirror_access.h"
 #include "esc/catalog/user_change.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/alter_user_scram_credentials.h"
 #include "esc/wire/api/describe_user_scram_credentials.h"
 #include "esc/wire/api/describe_users.h"
+#include "esc/wire/api/export_users.h"
 #include "handlers.h"
 
 namespace esc::broker {
@@ -27,6 +29,10 @@ constexpr std::int64_t kFormerMsMax = 30LL * 24 * 3600 * 1000;
 
 // --- changes ----------------------------------------------------------------------------------------------
 
+bool has_private_connection(const CoreContext& context, const Request& request) {
+  return request.connection != nullptr && context.options().rules_of(request.connection->listener()).is_private;
+}
+
 // Returns the reason why the client cannot change users, or the code NONE if it can.
 catalog::AdminOutcome obstacle_to_users(const CoreContext& context, const Request& request,
                                         bool has_passwords) {
@@ -36,9 +42,7 @@ catalog::AdminOutcome obstacle_to_users(const CoreContext& context, const Reques
                 "only an administrator may change users; authenticate as an administrator, or use the admin "
                 "socket on a node (admin.sock in data_dir)"};
   }
-  const bool is_private =
-      request.connection != nullptr && context.options().rules_of(request.connection->listener()).is_private;
-  if (has_passwords && !is_private) {
+  if (has_passwords && !has_private_connection(context, request)) {
     return {.code = ErrorCode::cluster_authorization_failed,
             .message =
                 "passwords cannot be set over an unencrypted network connection; use a listener with TLS, a "
@@ -284,6 +288,32 @@ void handle_describe_users(Broker& broker, Request& request) {
   }
   Response response;
   response.users = users;
+  broker.request_manager().respond(request, response);
+}
+
+// A mirror repeats the request in every round, so only responses with credentials are audited.
+void handle_export_users(Broker& broker, Request& request) {
+  const auto* asked = broker.request_manager().decode<wire::ExportUsersRequest>(request);
+  if (asked == nullptr) return;
+  CoreContext& context = broker.context();
+  if (!request.client().administrator || request.client().is_node() || !has_private_connection(context, request)) {
+    context.audit().note(request.client(), {.act = "export_users", .result = wire::to_string(ErrorCode::cluster_authorization_failed)});
+    return broker.request_manager().respond(
+        request, wire::ExportUsersResponse{ErrorCode::cluster_authorization_failed,
+                                           "only an administrator may export users, and only over TLS or loopback"});
+  }
+  catalog::AccessValues exported;
+  for (const auto& [name, user] : context.cluster().catalog().users()) {
+    if (!catalog::is_administrator(context.options(), user)) exported.users.push_back({user});
+  }
+  const std::vector<std::byte> bytes = catalog::encode(exported);
+  const std::string digest = auth::keyed_hash("export_users", as_text(bytes));
+  wire::ExportUsersResponse response{.digest = as_bytes(digest)};
+  if (!auth::same_secret(digest, as_text(asked->known_digest))) {
+    response.users = bytes;
+    const std::string detail = "users " + std::to_string(exported.users.size());
+    context.audit().note(request.client(), {.act = "export_users", .result = "done", .detail = detail});
+  }
   broker.request_manager().respond(request, response);
 }
 

@@ -23,6 +23,7 @@ void apply_to(const catalog::TopicSettings& settings, replica::Partition& partit
 void apply_to(const TopicView& view, replica::Partition& partition) {
   apply_to(view.settings, partition);
   if (view.topic->source.follows) partition.set_retention({});
+  if (view.topic->source.compacts_from != 0) partition.set_compaction(std::nullopt);
 }
 
 replica::RollRules roll_rules(const catalog::TopicSettings& settings) {

@@ -38,12 +38,13 @@ void finish_time_lookup(TimeLookup& op, Errc code) {
 // qualifies. Returns false if the matching records were deleted.
 bool find_time_in_batch(TimeLookup& op, wire::BatchView batch, Offset from) {
   op.found = {std::max(Offset(batch.base_offset()), from), batch.max_timestamp(), batch.leader_epoch()};
-  if (batch.log_append_time()) return true;  // all records have the same timestamp
+  // With LogAppendTime, all records have the same timestamp, but the first offsets may lack a record.
+  if (batch.log_append_time() && batch.record_count() - 1 == batch.last_offset_delta()) return true;
   const auto plain = wire::batch_records(batch, op.scratch.subspan(op.scratch.size() / 2));
   if (!plain) return true;
   wire::RecordIterator records(*plain, batch.record_count());
   while (const auto record = records.next()) {
-    const WallMs at = batch.base_timestamp() + record->timestamp_delta;
+    const WallMs at = batch.log_append_time() ? batch.max_timestamp() : batch.base_timestamp() + record->timestamp_delta;
     const Offset offset(batch.base_offset() + record->offset_delta);
     if (at < op.timestamp || offset < from) continue;
     op.found = {offset, at, batch.leader_epoch()};

@@ -12,6 +12,19 @@ namespace esc::wire {
 
 // In a pattern, '*' matches any text, and every other character matches itself.
 struct MirrorDefinition {
+  // Lets a partition that is stopped at a bad batch continue at the offset `to`.
+  struct Skip {
+    Uuid topic_id{};  // of the copy
+    std::int32_t partition = 0;
+    std::int64_t to = 0;
+
+    static void describe(auto& field, auto& self) {
+      field("topic_id", self.topic_id);
+      field("partition", self.partition);
+      field("to", self.to);
+    }
+  };
+
   String name{};
   std::int64_t id = 0;   // the catalog index of the creation; ignored in requests
   String source{};       // HOST:PORT[,HOST:PORT...]
@@ -24,6 +37,10 @@ struct MirrorDefinition {
   std::int64_t bytes_per_second = 0;  // the limit for each node; 0 if there is none
   std::int64_t delete_delay_ms = 0;   // the time after which log start offsets follow the source
   bool paused = false;
+  bool copies_acls = false;  // and quotas
+  bool copies_users = false;
+  bool reverse = false;  // topics that the source has copied from this cluster continue in place
+  Array<Skip> skips{};
 
   static void describe(auto& field, auto& self) {
     field("name", self.name);
@@ -38,18 +55,25 @@ struct MirrorDefinition {
     field("bytes_per_second", self.bytes_per_second);
     field("delete_delay_ms", self.delete_delay_ms);
     field("paused", self.paused);
+ field("copies_acls", self.copies_acls);
+ field("copies_users", self.copies_users);
+ field("reverse", self.reverse);
+ field("skips", self.skips);
   }
 };
 
 enum class MirrorAction : std::int8_t {
-  create =
-      1,  // stores the definition, so that the nodes check the source; replaces a mirror that is not started
+  // Stores the definition, so that the nodes check the source. Replaces a mirror that is not started.
+  create = 1,
   start = 2,  // uses cluster_id
   pause = 3,
   resume = 4,
   promote = 5,  // uses topics, groups, gap and keep
   resync = 6,   // deletes the copy `topic_id`, so that the mirror copies the topic again
   remove = 7,   // requires that no topic follows
+  // Adds topics, groups and skips, and turns on copies_acls and copies_users. Replaces the source, the
+  // credentials, the rate and the delay unless they are empty or negative.
+  alter = 8,
 };
 
 struct AlterMirrorRequest {

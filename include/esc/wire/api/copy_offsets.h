@@ -29,10 +29,12 @@ struct CopyOffsetsRequest {
   struct Group {
     String name{};
     Array<Offset> offsets{};
+    bool reclaims = false;  // makes an empty consumer group of this cluster a copy, for a reverse mirror
 
     static void describe(auto& field, auto& self) {
       field("name", self.name);
       field("offsets", self.offsets);
+ field("reclaims", self.reclaims);
     }
   };
 

@@ -10,7 +10,7 @@
 
 namespace esc::wire {
 
-// A request may have this size regardless of tuning.limits.request_bytes_max, so that a batch of 64 MiB fits.
+// CopyRecords and CopyAccess may have this size regardless of tuning.limits.request_bytes_max, so that a batch of 64 MiB fits.
 inline constexpr std::uint32_t kCopyRecordsBytesMax = 72 * 1024 * 1024;
 
 struct CopyRecordsRequest {
@@ -29,6 +29,10 @@ struct CopyRecordsRequest {
     bool diverged = false;
     std::int64_t skip_to = -1;
     std::int64_t log_start = -1;
+    bool lacks_tombstones = false;
+    bool confirms = false;
+    std::int64_t source_end = -1;
+    std::int64_t source_end_at_ms = 0;
 
     static void describe(auto& field, auto& self) {
       field("topic_id", self.topic_id);
@@ -41,6 +45,10 @@ struct CopyRecordsRequest {
       field("diverged", self.diverged);
       field("skip_to", self.skip_to);
       field("log_start", self.log_start);
+ field("lacks_tombstones", self.lacks_tombstones);
+ field("confirms", self.confirms);
+ field("source_end", self.source_end);
+ field("source_end_at_ms", self.source_end_at_ms);
     }
   };
 
@@ -58,12 +66,21 @@ struct CopyRecordsResponse {
     // follow, and REQUEST_TIMED_OUT (7) if the leader has no memory now.
     ErrorCode error_code = ErrorCode::none;
     std::int64_t high_watermark = -1;
+    // These fields are those of replica::MirrorMark.
     bool diverged = false;
+    std::int32_t source_epoch = -1;
+    bool unconfirmed = false;
+    std::int64_t common_end = -1;
+    bool lacks_tombstones = false;
 
     static void describe(auto& field, auto& self) {
       field("error_code", self.error_code);
       field("high_watermark", self.high_watermark);
       field("diverged", self.diverged);
+field("source_epoch", self.source_epoch);
+field("unconfirmed", self.unconfirmed);
+field("common_end", self.common_end);
+field("lacks_tombstones", self.lacks_tombstones);
     }
   };
 

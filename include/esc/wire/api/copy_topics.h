@@ -27,12 +27,14 @@ struct CopyTopicsRequest {
     Uuid source_id{};
     std::int32_t partitions = 0;
     Array<Setting> settings{};
+    Uuid reclaimed{};  // the id of the topic here that the source has copied, for a reverse mirror
 
     static void describe(auto& field, auto& self) {
       field("name", self.name);
       field("source_id", self.source_id);
       field("partitions", self.partitions);
       field("settings", self.settings);
+ field("reclaimed", self.reclaimed);
     }
   };
 

@@ -1,12 +1,11 @@
-#include "acl_import.h"
+#include "esc/client/acl_import.h"
 
 #include <fmt/format.h>
 
-#include "acl_words.h"
 #include "esc/auth/ip_range.h"
 #include "esc/base/text.h"
 
-namespace esc::esctl {
+namespace esc::client {
 namespace {
 
 // Java prints all eight groups of an IPv6 address.
@@ -29,16 +28,22 @@ bool matches_more_here(const auth::Acl& rule, HostMatching matching) {
 std::string import_line(const auth::Acl& rule, std::string_view reason) {
   return fmt::format(
       "{} {} on {} for {} from host {}: {}", rule.permission == auth::Permission::allow ? "ALLOW" : "DENY",
-      auth::name_of(rule.operation), shown(resource_text({rule.type, rule.pattern, rule.resource})),
+      auth::name_of(rule.operation), shown(auth::resource_text(rule.type, rule.pattern, rule.resource)),
       shown(rule.principal), shown(rule.host), reason);
 }
 
 }  // namespace
 
-Result<AclImport> plan_acl_import(const std::set<auth::Acl>& source, HostMatching matching,
-                                  bool with_groups) {
+HostMatching host_matching_of(const ServerKind& source) {
+  constexpr std::int16_t kMetadataVersionWithRanges = 32;  // Kafka 4.4-IV1
+  if (source.is_escd) return HostMatching::native;
+  return source.metadata_version >= kMetadataVersionWithRanges ? HostMatching::text_and_ranges
+                                                               : HostMatching::text;
+}
+
+AclImport plan_acl_import(const std::set<auth::Acl>& source, HostMatching matching, bool with_groups,
+                          std::string_view groups_remedy) {
   AclImport plan;
-  std::string unenforceable;
   for (const auth::Acl& original : source) {
     auth::Acl rule = original;
     rule.host = auth::canonical_host(rule.host).value_or(rule.host);
@@ -46,19 +51,14 @@ Result<AclImport> plan_acl_import(const std::set<auth::Acl>& source, HostMatchin
     Status effective = auth::check_effective(rule);
     if (effective && auth::is_for_group(rule) && !with_groups) {
       effective = fail(Errc::unsupported,
-                       "the members of this user group are unknown; add --with-groups if the user groups of "
-                       "both clusters have the same members");
+                       "the members of this user group are unknown; " + std::string(groups_remedy));
     }
     if (!effective) {
       // A valid ACL for a user that has no effect here has none in Kafka either. Other principal types may
       // come from a plugin of the source.
       const bool is_harmless =
           allows || (auth::check(rule) && rule.principal.starts_with(auth::kPrincipalPrefix));
-      const std::string line = import_line(original, effective.error().message);
-      if (is_harmless)
-        plan.left_out.push_back(line);
-      else
-        unenforceable += "\n  " + line;
+      (is_harmless ? plan.left_out : plan.unenforceable).push_back(import_line(original, effective.error().message));
     } else if (allows && matches_more_here(original, matching)) {
       plan.left_out.push_back(
           import_line(original, "this host would match more clients here than at the source"));
@@ -66,11 +66,7 @@ Result<AclImport> plan_acl_import(const std::set<auth::Acl>& source, HostMatchin
       plan.rules.insert(std::move(rule));
     }
   }
-  if (unenforceable.empty()) return plan;
-  return fail(Errc::unsupported,
-              "nothing was imported, because this cluster cannot enforce the following DENY ACLs. Replace or "
-              "remove them at the source, then import again:" +
-                  unenforceable);
+  return plan;
 }
 
-}  // namespace esc::esctl
+}  // namespace esc::client

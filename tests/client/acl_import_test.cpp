@@ -1,8 +1,8 @@
-#include "acl_import.h"
+#include "esc/client/acl_import.h"
 
 #include <gtest/gtest.h>
 
-namespace esc::esctl {
+namespace esc::client {
 namespace {
 
 constexpr auto kImportAllow = auth::Permission::allow;
@@ -20,10 +20,10 @@ auth::Acl source_acl(auth::Permission permission, const char* host, const char* 
 
 // The host with which the ACL is imported, "left out" or "failed".
 std::string import_result(const auth::Acl& rule, HostMatching matching = HostMatching::text_and_ranges) {
-  const auto plan = plan_acl_import({rule}, matching);
-  if (!plan) return "failed";
-  EXPECT_EQ(plan->rules.size() + plan->left_out.size(), 1u);
-  return plan->rules.empty() ? "left out" : plan->rules.begin()->host;
+  const auto plan = plan_acl_import({rule}, matching, false, "");
+  if (!plan.unenforceable.empty()) return "failed";
+  EXPECT_EQ(plan.rules.size() + plan.left_out.size(), 1u);
+  return plan.rules.empty() ? "left out" : plan.rules.begin()->host;
 }
 
 TEST(AclImport, keeps_a_deny_however_its_host_is_written) {
@@ -57,20 +57,20 @@ TEST(AclImport, fails_if_a_deny_cannot_be_enforced) {
 }
 
 TEST(AclImport, names_a_deny_that_has_no_effect_on_either_side) {
-  const auto plan = plan_acl_import({source_acl(kImportDeny, "client.example")}, HostMatching::text);
-  ASSERT_TRUE(plan);
-  ASSERT_EQ(plan->left_out.size(), 1u);
+  const auto plan = plan_acl_import({source_acl(kImportDeny, "client.example")}, HostMatching::text, false, "");
+  ASSERT_TRUE(plan.unenforceable.empty());
+  ASSERT_EQ(plan.left_out.size(), 1u);
   EXPECT_TRUE(
-      plan->left_out[0].starts_with("DENY Read on topic salaries for User:ann from host client.example: "));
+      plan.left_out[0].starts_with("DENY Read on topic salaries for User:ann from host client.example: "));
 }
 
 TEST(AclImport, copies_acls_for_groups_on_request) {
   const std::set acls{source_acl(kImportAllow, "*", "Group:staff"),
                       source_acl(kImportDeny, "*", "Group:interns")};
-  EXPECT_TRUE(plan_acl_import(acls, HostMatching::text).error().message.contains("--with-groups"));
-  EXPECT_EQ(plan_acl_import(acls, HostMatching::text, true).value().rules, acls);
-  EXPECT_FALSE(plan_acl_import({source_acl(kImportDeny, "*", "Group:*")}, HostMatching::text, true));
+  EXPECT_TRUE(plan_acl_import(acls, HostMatching::text, false, "add a flag").unenforceable.at(0).ends_with("add a flag"));
+  EXPECT_EQ(plan_acl_import(acls, HostMatching::text, true, "").rules, acls);
+  EXPECT_EQ(plan_acl_import({source_acl(kImportDeny, "*", "Group:*")}, HostMatching::text, true, "").unenforceable.size(), 1u);
 }
 
 }  // namespace
-}  // namespace esc::esctl
+}  // namespace esc::client
