@@ -86,10 +86,14 @@ TEST_F(MirrorChecks, the_summary_merges_the_reports_of_all_nodes) {
       {"a", 2, 5, 700, 0}, {"b", 1, 1, 20, 2}, {"deleted", 1, 99, 0, 0}};
   items_[0].obstacle = "it has members";
   items_[1].needs_operator = true;
+  const std::vector<wire::String> security{"user x"};
+  const std::vector<wire::String> written{"promoted"};
   const MirrorReport first{.topics = on_first,
                            .runs_rounds = true,
                            .complete_at_ms = 7,
-                           .round = {.held_by = "lag", .items = items_}};
+                           .round = {.held_by = "lag", .items = items_},
+                           .security_problems = security,
+                           .written_topics = written};
   const MirrorReport second{.source_error = "denied", .topics = on_second, .runs_rounds = true};
   const std::vector<NodeMirrorReport> nodes{{1, "", &first}, {2, "", &second}, {3, "down"}, {4}};
   const MirrorSummary summary = summarize_mirror(mirror_, nodes);
@@ -101,6 +105,8 @@ TEST_F(MirrorChecks, the_summary_merges_the_reports_of_all_nodes) {
   EXPECT_EQ(summary.complete_at_ms, 7);
   EXPECT_EQ(summary.round_held_by, "lag");
   EXPECT_EQ(summary.not_copied.size(), 1U);
+  EXPECT_EQ(summary.security_problems, MirrorTexts{"user x"});
+  EXPECT_EQ(summary.written_topics, MirrorTexts{"promoted"});
   EXPECT_EQ(summary.source_errors.at(0).node, 2);
   EXPECT_EQ(summary.unreachable_nodes.size(), 1U);
   EXPECT_EQ(default_promotion_gap(summary, {"*"}), 10'000'015);

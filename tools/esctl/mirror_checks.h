@@ -1,4 +1,4 @@
-// The parts of `esctl mirror` that need no I/O. They merge the nodes' reports, find the obstacles to a
+// The parts of `esctl mirror` that need no I/O. They check the source, find the obstacles to a
 // promotion, and compare the records of a partition with its copy.
 #pragma once
 
@@ -13,74 +13,22 @@
 #include <vector>
 
 #include "esc/base/name_patterns.h"
-#include "esc/wire/api/describe_mirrors.h"
-#include "esc/wire/api/mirror_progress.h"
+#include "esc/client/mirror_summary.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::esctl {
 
-using DescribedMirror = wire::DescribeMirrorsResponse::Mirror;
-using MirrorReport = wire::MirrorProgressResponse::Mirror;
-using MirrorRound = wire::MirrorProgressResponse::Round;
-
-enum class MirrorState : std::uint8_t { not_started, following, paused, promoted };
-[[nodiscard]] MirrorState mirror_state(const wire::MirrorDefinition& mirror);
-[[nodiscard]] std::string_view mirror_state_name(MirrorState state);
-
-// One node's report on a mirror. The texts of this struct and of MirrorSummary are not escaped.
-struct NodeMirrorReport {
-  std::int32_t node = -1;
-  std::string failure{};                 // why the node did not respond, or empty
-  const MirrorReport* mirror = nullptr;  // null if the node does not report the mirror
-};
-
-struct MirrorObstacle {
-  std::string kind;  // "topic", "group" or "mirror"
-  std::string name;
-  std::string reason;
-  bool operator==(const MirrorObstacle&) const = default;
-};
-
-struct MirrorNodeError {
-  std::int32_t node = -1;
-  std::string message;
-};
-
-struct MirrorSummary {
-  struct Topic {
-    std::string name{};
-    bool follows = false;
-    std::int64_t partitions = 0;
-    std::int64_t reported_partitions = 0;
-    std::int64_t lag_records = 0;
-    std::int64_t lag_ms = 0;
-    std::int64_t missed = 0;
-  };
-  struct Problem {
-    std::string topic;
-    std::vector<std::int32_t> partitions;
-    bool stopped = false;
-    std::string message;
-    std::int32_t node = -1;
-  };
-
-  MirrorState state = MirrorState::not_started;
-  std::int64_t lag_records = 0;  // the sum of all topics
-  std::int64_t lag_ms = 0;       // the maximum of all topics
-  std::int64_t missed = 0;
-  std::int64_t partitions = 0;  // of the following topics
-  std::int64_t unreported_partitions = 0;
-  std::vector<Topic> topics;  // sorted by name
-  std::vector<Problem> problems;
-  std::vector<MirrorNodeError> source_errors;
-  std::vector<MirrorNodeError> unreachable_nodes;
-  std::int64_t complete_at_ms = -1;
-  std::string round_held_by;
-  std::vector<MirrorObstacle> not_copied;
-  std::vector<std::string> setting_notes;
-};
-[[nodiscard]] MirrorSummary summarize_mirror(const DescribedMirror& mirror,
-                                             std::span<const NodeMirrorReport> nodes);
+using client::DescribedMirror;
+using client::mirror_state;
+using client::mirror_state_name;
+using client::MirrorNodeError;
+using client::MirrorObstacle;
+using client::MirrorReport;
+using client::MirrorRound;
+using client::MirrorState;
+using client::MirrorSummary;
+using client::NodeMirrorReport;
+using client::summarize_mirror;
 
 // The result of the nodes' first attempts to reach the source of a mirror that is not started.
 struct SourceCheck {
