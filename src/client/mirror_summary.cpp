@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 namespace esc::client {
 namespace {
@@ -59,7 +58,7 @@ MirrorState mirror_state(const wire::MirrorDefinition& mirror) {
 
 std::string_view mirror_state_name(MirrorState state) {
   constexpr std::array<std::string_view, 4> kStateNames{"not_started", "following", "paused", "promoted"};
-  return kStateNames[std::to_underlying(state)];
+  return kStateNames[static_cast<std::size_t>(state)];
 }
 
 MirrorSummary summarize_mirror(const DescribedMirror& mirror, std::span<const NodeMirrorReport> nodes) {

@@ -1,12 +1,22 @@
 #include "progress_report.h"
 
 #include "esc/base/text.h"
+#include "esc/client/mirror_summary.h"
 
 namespace esc::mirror {
 namespace {
 
 // A message can contain text of the source, and a string in a response is limited to 32 KiB.
 constexpr std::size_t kMessageBytesMax = 2 * kKiB;
+
+wire::MirrorState reported_state(const catalog::Mirror& mirror) {
+  const std::vector<wire::String> topics(mirror.topics.excluded.begin(), mirror.topics.excluded.end());
+  const std::vector<wire::String> groups(mirror.groups.excluded.begin(), mirror.groups.excluded.end());
+  return client::mirror_state({.cluster_id = mirror.cluster_id,
+                               .excluded_topics = topics,
+                               .excluded_groups = groups,
+                               .paused = mirror.paused});
+}
 
 }  // namespace
 
@@ -44,6 +54,7 @@ void ProgressReport::add(const MirrorContext& context, const Copier* copier, con
   Response::Mirror& mirror = mirrors_.emplace_back();
   mirror = {.name = context.definition.name,
             .id = static_cast<std::int64_t>(context.definition.id.value()),
+            .state = reported_state(context.definition),
             .source_cluster_id = context.source_cluster_id,
             .source_error = cut(context.source_error, kMessageBytesMax),
             .topics = arrays.topics,

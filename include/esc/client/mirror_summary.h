@@ -16,7 +16,7 @@ using DescribedMirror = wire::DescribeMirrorsResponse::Mirror;
 using MirrorReport = wire::MirrorProgressResponse::Mirror;
 using MirrorRound = wire::MirrorProgressResponse::Round;
 
-enum class MirrorState : std::uint8_t { not_started, following, paused, promoted };
+using wire::MirrorState;
 [[nodiscard]] MirrorState mirror_state(const wire::MirrorDefinition& mirror);
 [[nodiscard]] std::string_view mirror_state_name(MirrorState state);
 

@@ -10,6 +10,8 @@
 
 namespace esc::wire {
 
+enum class MirrorState : std::int8_t { not_started, following, paused, promoted };
+
 struct MirrorProgressRequest {
   static constexpr ApiKey kApi = ApiKey::mirror_progress;
   static constexpr bool kIsRequest = true;
@@ -88,6 +90,7 @@ struct MirrorProgressResponse {
   struct Mirror {
     String name{};
     std::int64_t id = 0;
+    MirrorState state = MirrorState::not_started;
     // The result of this node's last attempt to reach the source. Both are empty before the first attempt.
     String source_cluster_id{};
     String source_error{};
@@ -106,6 +109,7 @@ struct MirrorProgressResponse {
     static void describe(auto& field, auto& self) {
       field("name", self.name);
       field("id", self.id);
+      field("state", self.state);
       field("source_cluster_id", self.source_cluster_id);
       field("source_error", self.source_error);
       field("topics", self.topics);
