@@ -1,4 +1,4 @@
-"""Starts the systems that perf/peers and perf/transactions compare, each on loopback and in a temporary directory."""
+"""Starts the systems that perf/peers, perf/transactions and perf/mirror compare, each on loopback and in a temporary directory."""
 
 import argparse
 import contextlib
@@ -16,10 +16,14 @@ from servers import Servers, free_ports
 from stock_clients import installed
 
 from harness.kafka import kafka_brokers
+from harness.protocol import ProtocolError
 
 # The options of kafka-server-start.sh.
 KAFKA_JVM = ("-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35", "-XX:MaxInlineLevel=15")
 TIMEOUT_S = 120
+# By default, Kafka removes the files of a deleted topic a minute later, which would be during the next run.
+PROMPT_DELETION = {"log.segment.delete.delay.ms": 1000, "log.initial.task.delay.ms": 1000}
+RUN_ERRORS = (RuntimeError, OSError, AssertionError, ProtocolError, subprocess.SubprocessError)
 
 
 @dataclasses.dataclass(frozen=True)
