@@ -21,7 +21,7 @@ namespace {
 constexpr std::int64_t kSecond = 1'000'000'000;
 
 struct Load {
-  const char* bootstrap;
+  std::string producer_bootstrap, consumer_bootstrap;
   const char* topic;
   int partitions, record_bytes, producers, consumers, rate;
   bool keyed;
@@ -76,7 +76,9 @@ void print_total(const char* name, const std::vector<Tally>& tallies) {
 
 rd_kafka_t* new_client(rd_kafka_type_t type, Tally& tally,
                        std::vector<std::pair<const char*, const char*>> settings) {
-  settings.emplace_back("bootstrap.servers", tally.load->bootstrap);
+  const std::string& bootstrap =
+      type == RD_KAFKA_PRODUCER ? tally.load->producer_bootstrap : tally.load->consumer_bootstrap;
+  settings.emplace_back("bootstrap.servers", bootstrap.c_str());
   settings.emplace_back("socket.nagle.disable", "true");  // as in the Java client
   std::array<char, 512> error{};
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
@@ -172,7 +174,10 @@ void consume(Load& load, Tally& tally, int number) {
 
 int main(int argc, char** argv) {
   if (argc != 9 || std::stoi(argv[4]) < 8) fail("invalid arguments; see perf/stock_clients.py");
-  Load load{.bootstrap = argv[1],
+  const std::string address = argv[1];
+  const std::size_t slash = address.find('/');
+  Load load{.producer_bootstrap = address.substr(0, slash),
+            .consumer_bootstrap = slash == std::string::npos ? address : address.substr(slash + 1),
             .topic = argv[2],
             .partitions = std::stoi(argv[3]),
             .record_bytes = std::stoi(argv[4]),

@@ -4,7 +4,8 @@
 
 Each client has a small load program (java/Load.java, rdkafka_load.cpp, nats/), and this module controls all of them in the same way:
 
-- The arguments are ADDRESS TOPIC PARTITIONS RECORD_BYTES PRODUCERS CONSUMERS RATE KEYED. The load begins at once.
+- The arguments are ADDRESS TOPIC PARTITIONS RECORD_BYTES PRODUCERS CONSUMERS RATE KEYED. The load begins at once. For librdkafka, ADDRESS
+  may be SOURCE/COPY: the producers then write to the first cluster, and the consumers read from the second.
 - The program reads commands from its standard input and responds to each with the number of records sent. `start` begins the measured
   interval, and `count` has no effect. The end of the input ends the interval.
 - The producers then have one second to send the records that were due. The program waits for all acknowledgments and for the consumers,
