@@ -3,11 +3,11 @@
 
   tools/pinned.py [python|node|eslint|console|go|java|java:VERSION|kafka-tools|proxies|traefik|keycloak|framework:kafka|framework:flink|kafka]...
                                                                        without arguments everything before Traefik
-  tools/pinned.py [java-loads|librdkafka-load|nats]...                 the load programs of the benchmarks, and the NATS server
+  tools/pinned.py [java-loads|librdkafka-load|nats|mirror-maker]...    the benchmarks' load programs, the NATS server and MirrorMaker 2
 
 Quick when all is there. What is installed is written in tools/requirements.txt, tests/e2e/node/package.json, tools/eslint/package.json,
-src/console/package.json, each go.mod and each pom.xml below tests/e2e. Exit code 1, and the last line says why, when something
-cannot be had.
+src/console/package.json, each go.mod and each pom.xml below tests/e2e and perf. Exit code 1, and the last line says why, when
+something cannot be had.
 """
 
 import fcntl
@@ -146,6 +146,7 @@ def install(what: str) -> None:
         "java-loads": (install_java_loads, [PERF / "java"]),
         "librdkafka-load": (install_librdkafka_load, [PERF / "rdkafka_load.cpp"]),
         "nats": (install_nats, [PERF / "nats"]),
+        "mirror-maker": (lambda directory: install_jars(PERF / "mirror-maker" / "pom.xml", directory), [PERF / "mirror-maker" / "pom.xml"]),
         "proxies": (install_proxies, []),
         "traefik": (install_traefik, [Path(__file__)]),
         "keycloak": (install_keycloak, [Path(__file__)]),
