@@ -25,5 +25,6 @@ test_bench = executable('test_bench', 'tests/bench_test.cpp', dependencies: [esc
 test('bench', test_bench, protocol: 'gtest', suite: 'unit', timeout: 120)
 test('measurements', python, args: [files('tests/measurements_test.py')], suite: 'unit')
 test('peers', python, args: [files('tests/peers_test.py')], suite: 'unit')
+test('perf_mirror', python, args: [files('tests/mirror_test.py')], suite: 'unit')
 esc_bench_main = files('bench/main.cpp')
 subdir('micro')

@@ -18,7 +18,7 @@ import pinned
 
 ROOT = pinned.ROOT
 LIST = ROOT / "tools" / "unlinted.txt"
-PROGRAMS = ["perf/overhead", "perf/peers", "perf/scale", "perf/transactions"]  # Python files without a suffix
+PROGRAMS = ["perf/mirror", "perf/overhead", "perf/peers", "perf/scale", "perf/transactions"]  # Python files without a suffix
 ELSEWHERE = {"build", "dist", ".git", "node_modules", "__pycache__", ".cache"}
 
 

@@ -62,6 +62,7 @@ class Scenarios(unittest.TestCase):
     def test_every_budget_belongs_to_a_scenario_that_can_check_it(self) -> None:
         single = tomllib.loads((PERF / "budgets.toml").read_text())
         del single["peers"]  # peers_test.py covers the targets of perf/peers
+        del single["mirror"]  # mirror_test.py covers the targets of perf/mirror
         for nodes, budgets in ((3, single.pop("nodes_3")), (1, single)):
             possible = [scenario for scenario in run.SCENARIOS if scenario.runs_on(nodes)]
             ratios, added, beside = (budgets.pop(kind, {}) for kind in ("ratios", "added", "beside"))
