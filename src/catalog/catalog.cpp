@@ -281,7 +281,8 @@ CatalogChange Catalog::apply_change(const command::CopyAccess& command) {
     copied.quotas.insert(entity);
   }
   for (const std::string& name : command.removed.users) {
-    if (copied.users.contains(name)) change.principals.merge(apply_change(command::DeleteUser{name}).principals);
+    if (copied.users.contains(name))
+      change.principals.merge(apply_change(command::DeleteUser{name}).principals);
   }
   for (const User& user : command.added.users) {
     change.principals.merge(apply_change(command::SetUser{user}).principals);
@@ -299,7 +300,8 @@ const CopiedAccess& Catalog::copied_access(Index mirror) const {
 }
 
 bool Catalog::is_copied(const auth::Acl& acl) const {
-  return std::ranges::any_of(copied_access_, [&](const auto& each) { return each.second.acls.contains(acl); });
+  return std::ranges::any_of(copied_access_,
+                             [&](const auto& each) { return each.second.acls.contains(acl); });
 }
 
 std::vector<std::pair<TopicId, TopicSource>> Catalog::topic_sources() const {

@@ -49,11 +49,14 @@ struct AccessRules {
     if (local != nullptr && !copied.users.contains(user.name) && !mirror.reverse)
       return "this cluster has its own user of that name";
     const auto is_usable = [](const auth::Credential& each) {
-      const std::size_t bytes = each.hash == auth::Hash::sha_256 ? 32 : each.hash == auth::Hash::sha_512 ? 64 : 0;
+      const std::size_t bytes = each.hash == auth::Hash::sha_256   ? 32
+                                : each.hash == auth::Hash::sha_512 ? 64
+                                                                   : 0;
       return bytes > 0 && each.stored_key.size() == bytes && each.server_key.size() == bytes &&
              each.iterations >= auth::kIterationsMin && each.iterations <= auth::kIterationsMax;
     };
-    if (encoded_fields(user).size() > kCopiedUserBytesMax || !std::ranges::all_of(user.credentials, is_usable) ||
+    if (encoded_fields(user).size() > kCopiedUserBytesMax ||
+        !std::ranges::all_of(user.credentials, is_usable) ||
         !std::ranges::all_of(user.former, is_usable, &auth::FormerCredential::credential))
       return "this release cannot use the credentials";
     return auth::user_name_problem(user.name);
@@ -145,13 +148,16 @@ void AccessPlanner::plan_users(const std::vector<AccessValues::WholeUser>& sourc
   }
   for (const std::string& name : rules.copied.users) {
     if (!wanted.contains(name))
-      (rules.catalog.find_user(name)->locked ? others : restrictions).with_room_for(name).removed.users.push_back(name);
+      (rules.catalog.find_user(name)->locked ? others : restrictions)
+          .with_room_for(name)
+          .removed.users.push_back(name);
   }
 }
 
 std::unexpected<Rejected> too_many(std::size_t limit, const std::string& entries) {
-  return rejected(wire::ErrorCode::policy_violation, "a cluster can have at most " + std::to_string(limit) + " " +
-                                                         entries + "; delete unused ones here or in the source");
+  return rejected(wire::ErrorCode::policy_violation, "a cluster can have at most " + std::to_string(limit) +
+                                                         " " + entries +
+                                                         "; delete unused ones here or in the source");
 }
 
 }  // namespace
@@ -163,24 +169,29 @@ AccessPlan plan_access_copy(const Catalog& catalog, const NodeOptions& options, 
   planner.plan_acls({source.acls.begin(), source.acls.end()}, may_grant);
   planner.plan_quotas({source.quotas.begin(), source.quotas.end()});
   const bool is_complete = planner.restrictions.steps.empty();
-  return {std::move((is_complete ? planner.others : planner.restrictions).steps), is_complete, std::move(planner.notes)};
+  return {std::move((is_complete ? planner.others : planner.restrictions).steps), is_complete,
+          std::move(planner.notes)};
 }
 
 // The plan may come from an older catalog, in which a client's entry did not exist yet.
-Validated validate_access_copy(const ValidationContext& context, const Catalog& master, command::CopyAccess change) {
+Validated validate_access_copy(const ValidationContext& context, const Catalog& master,
+                               command::CopyAccess change) {
   const Mirror* const mirror = master.find_mirror(change.mirror);
   if (mirror == nullptr || !mirror->runs())
     return rejected(wire::ErrorCode::resource_not_found, "the mirror does not copy anything now");
   const AccessRules rules{master, context.options, *mirror};
   AccessValues& added = change.added;
   std::erase_if(added.acls, [&](const auth::Acl& acl) { return !rules.may_own(acl); });
-  std::erase_if(added.quotas, [&](const auto& quota) { return !rules.quotas_problem(quota.first, quota.second).empty(); });
+  std::erase_if(added.quotas,
+                [&](const auto& quota) { return !rules.quotas_problem(quota.first, quota.second).empty(); });
   std::erase_if(added.users, [&](const auto& user) { return !rules.user_problem(user).empty(); });
-  const auto exceeds = [](std::size_t limit, std::size_t count, const auto& removed, const auto& entries, const auto& is_new) {
+  const auto exceeds = [](std::size_t limit, std::size_t count, const auto& removed, const auto& entries,
+                          const auto& is_new) {
     const auto more = static_cast<std::size_t>(std::ranges::count_if(entries, is_new));
     return more > removed.size() && count + more - removed.size() > limit;
   };
-  if (exceeds(kAclsMax, master.acl_count(), change.removed.acls, added.acls, [&](const auth::Acl& acl) { return !rules.exists(acl); }))
+  if (exceeds(kAclsMax, master.acl_count(), change.removed.acls, added.acls,
+              [&](const auth::Acl& acl) { return !rules.exists(acl); }))
     return too_many(kAclsMax, "ACLs");
   if (exceeds(kQuotasMax, master.quotas().size(), change.removed.quotas, added.quotas,
               [&](const auto& quota) { return !master.quotas().contains(quota.first); }))

@@ -79,7 +79,8 @@ Validated start_mirror(const ValidationContext& context, Mirror mirror, const st
 Validated alter_mirror(Mirror mirror, const Mirror& wanted) {
   if (!mirror.started() || mirror.promoted())
     return invalid_mirror("mirror " + mirror.name + " is promoted or not started; create another mirror");
-  for (const auto& [filter, added] : {std::pair(&mirror.topics, &wanted.topics), std::pair(&mirror.groups, &wanted.groups)}) {
+  for (const auto& [filter, added] :
+       {std::pair(&mirror.topics, &wanted.topics), std::pair(&mirror.groups, &wanted.groups)}) {
     for (const std::string& pattern : added->included) {
       if (matches_any(filter->excluded, pattern))
         return invalid_mirror(shown(pattern) + " is excluded or promoted; create another mirror for it");
@@ -93,7 +94,9 @@ Validated alter_mirror(Mirror mirror, const Mirror& wanted) {
   mirror.copies_acls = mirror.copies_acls || wanted.copies_acls;
   mirror.copies_users = mirror.copies_users || wanted.copies_users;
   for (const Mirror::Skip& skip : wanted.skips) {
-    std::erase_if(mirror.skips, [&](const Mirror::Skip& each) { return each.topic == skip.topic && each.partition == skip.partition; });
+    std::erase_if(mirror.skips, [&](const Mirror::Skip& each) {
+      return each.topic == skip.topic && each.partition == skip.partition;
+    });
     if (mirror.skips.size() == kSkipsMax) mirror.skips.erase(mirror.skips.begin());
     mirror.skips.push_back(skip);
   }
@@ -166,9 +169,12 @@ Validated update_copy(const ValidationContext& context, const Mirror& mirror, co
   if (const std::string* const factor = find_setting(topic.overrides, kTopicFactorKey))
     overrides.emplace_back(kTopicFactorKey, *factor);
   TopicSource source{.mirror = mirror.id, .id = source_id};
-  source.compacts_from = compacts(topic.overrides) ? topic.source.compacts_from : context.now + mirror.delete_delay_ms;
+  source.compacts_from =
+      compacts(topic.overrides) ? topic.source.compacts_from : context.now + mirror.delete_delay_ms;
   if (!compacts(overrides) || source.compacts_from <= context.now) source.compacts_from = 0;
-  if (topic.source.follows && overrides == topic.overrides && source.compacts_from == topic.source.compacts_from) return {};
+  if (topic.source.follows && overrides == topic.overrides &&
+      source.compacts_from == topic.source.compacts_from)
+    return {};
   return command::UpdateCopy{topic.id, std::move(overrides), source};
 }
 

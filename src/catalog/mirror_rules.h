@@ -13,8 +13,8 @@ namespace esc::catalog {
                                              command::CopyAccess change);
 
 // Makes a topic follow the source's topic `source_id`, with these overrides.
-[[nodiscard]] Validated update_copy(const ValidationContext& context, const Mirror& mirror, const Topic& topic,
-                                    const TopicId& source_id, TopicOverrides overrides);
+[[nodiscard]] Validated update_copy(const ValidationContext& context, const Mirror& mirror,
+                                    const Topic& topic, const TopicId& source_id, TopicOverrides overrides);
 
 // Returns the overrides that give a copy these effective settings.
 [[nodiscard]] Result<TopicOverrides> overrides_of_copy(const TopicSettings& defaults,

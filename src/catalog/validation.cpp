@@ -440,8 +440,8 @@ Validated Validator::operator()(const MoveReplicas& admin_request) const {
     return rejected(wire::ErrorCode::policy_violation, std::string(kMovesNeedLevel));
   if (std::ranges::count(context.groups_in_use, admin_request.group) == 0) return no_such_raft_group();
   // A placement ends the bootstrap of its Raft group, so an initial Raft group must have started to move.
-  if (admin_request.group.value() < context.options.first_groups() && master.placement(admin_request.group) == nullptr &&
-      !context.had_leader(admin_request.group))
+  if (admin_request.group.value() < context.options.first_groups() &&
+      master.placement(admin_request.group) == nullptr && !context.had_leader(admin_request.group))
     return no_such_raft_group();
   // The child may move, so that a dead voter can be replaced.
   if (const Split* const split = master.split(); split != nullptr && split->parent == admin_request.group)

@@ -58,7 +58,8 @@ AclImport plan_acl_import(const std::set<auth::Acl>& source, HostMatching matchi
       // come from a plugin of the source.
       const bool is_harmless =
           allows || (auth::check(rule) && rule.principal.starts_with(auth::kPrincipalPrefix));
-      (is_harmless ? plan.left_out : plan.unenforceable).push_back(import_line(original, effective.error().message));
+      (is_harmless ? plan.left_out : plan.unenforceable)
+          .push_back(import_line(original, effective.error().message));
     } else if (allows && matches_more_here(original, matching)) {
       plan.left_out.push_back(
           import_line(original, "this host would match more clients here than at the source"));

@@ -217,8 +217,8 @@ void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out) {
   writer.number(until_ms);
 }
 
-void encode_copy(std::string_view group, const CopyMark& mark, bool reclaims, const std::vector<OffsetToCommit>& offsets,
-                 std::vector<std::byte>& out) {
+void encode_copy(std::string_view group, const CopyMark& mark, bool reclaims,
+                 const std::vector<OffsetToCommit>& offsets, std::vector<std::byte>& out) {
   ByteWriter writer(out);
   put_kind(writer, CommandKind::copy);
   put_mark(writer, mark);
@@ -269,9 +269,9 @@ std::optional<State::Decoded> State::decode(ByteView bytes) {
     case CommandKind::commit: {
       if (command.kind == CommandKind::stage) command.producer = reader.number<std::int64_t>();
       if (command.kind == CommandKind::copy) {
-command.mark = get_mark(reader);
-command.reclaims = reader.number<std::uint8_t>() != 0;
-}
+        command.mark = get_mark(reader);
+        command.reclaims = reader.number<std::uint8_t>() != 0;
+      }
       command.group = reader.text();
       const std::uint32_t count = reader.count(kOffsetBytesMin);
       for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {

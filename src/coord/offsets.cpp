@@ -265,7 +265,8 @@ void Offsets::copy_offsets(Token token, std::string_view id, const CopyMark& mar
   const StoredGroup* const stored = ledger_.state().find(id);
   if (ledger_.active(id) != nullptr) return ledger_.respond(token, ErrorCode::duplicate_resource);
   if (stored != nullptr && !stored->accepts(mark, reclaims && !follows(id)))
-    return ledger_.respond(token, stored->copy.mirror == mark.mirror ? ErrorCode::fenced_leader_epoch : ErrorCode::duplicate_resource);
+    return ledger_.respond(token, stored->copy.mirror == mark.mirror ? ErrorCode::fenced_leader_epoch
+                                                                     : ErrorCode::duplicate_resource);
   if (id.size() > kGroupIdBytesMax) return ledger_.respond(token, ErrorCode::invalid_group_id);
   if (stored == nullptr && ledger_.rejects_new_group(id))
     return ledger_.respond(token, ErrorCode::invalid_commit_offset_size);

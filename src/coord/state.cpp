@@ -82,9 +82,9 @@ void put_group(ByteWriter& writer, const std::string& name, const StoredGroup& g
     for (const auto& [id, member] : group.consumers) put_consumer(writer, member);
   }
   if (version >= 4) {
- put_mark(writer, group.copy);
- writer.number(group.released_by);
-}
+    put_mark(writer, group.copy);
+    writer.number(group.released_by);
+  }
   writer.number(static_cast<std::uint32_t>(group.topics.size()));
   for (const auto& [topic, offsets] : group.topics) put_topic(writer, topic, offsets);
 }
@@ -131,9 +131,9 @@ StoredGroup get_group(ByteReader& reader, std::uint32_t version) {
   }
   if (version >= 2) get_consumers(reader, group);
   if (version >= 4) {
-group.copy = get_mark(reader);
-group.released_by = reader.number<std::uint64_t>();
-}
+    group.copy = get_mark(reader);
+    group.released_by = reader.number<std::uint64_t>();
+  }
   const std::uint32_t topics = reader.count(32);
   for (std::uint32_t i = 0; i < topics && !reader.failed(); ++i) {
     std::string name = reader.text();
@@ -281,7 +281,8 @@ void State::forget(Decoded& command) {
 }
 
 void State::copy(Decoded& command, Index index, std::int64_t now_ms) {
-  if (const StoredGroup* const group = find(command.group); group && !group->accepts(command.mark, command.reclaims))
+  if (const StoredGroup* const group = find(command.group);
+      group && !group->accepts(command.mark, command.reclaims))
     return;
   Decoded deleted{.group = command.group};
   const auto is_deleted = [](const Decoded::Offset& offset) { return offset.value.offset < 0; };

@@ -39,9 +39,11 @@ const char* defect_of(wire::BatchView batch, std::int64_t end) {
   return is_valid ? nullptr : "has an invalid header";
 }
 
-std::string bad_batch_text(std::int64_t offset, std::string_view defect) {
+// `next` is the offset after the batch according to its header, which may be damaged too.
+std::string bad_batch_text(std::int64_t offset, std::string_view defect, std::int64_t next) {
   return "the source's batch at offset " + std::to_string(offset) + " " + std::string(defect) +
-         "; repair it there, or move the source's log start offset past it";
+         "; repair it there, or drop it with esctl mirror skip" +
+         (next > offset ? " --to " + std::to_string(next) : "");
 }
 
 }  // namespace
@@ -52,8 +54,12 @@ Converted BatchConverter::convert(const wire::FetchResponse::Partition& fetched,
   client::AbortedBatches aborted(fetched);
   wire::BatchIterator batches(fetched.records.bytes);
   const char* defect = nullptr;
+  std::int64_t next = -1;
   while (const auto batch = batches.next()) {
     defect = defect_of(*batch, result.end);
+    const bool has_offsets = batch->last_offset_delta() >= 0 && fetched.high_watermark >= 0 &&
+                             batch->base_offset() < fetched.high_watermark - batch->last_offset_delta();
+    next = has_offsets ? batch->next_offset() : -1;
     if (defect != nullptr || out.size() + batch->size() > kBatchBytesMax) break;
     const bool is_aborted = aborted.next_is_aborted(*batch);
     if (batch->next_offset() <= result.end) continue;
@@ -67,14 +73,16 @@ Converted BatchConverter::convert(const wire::FetchResponse::Partition& fetched,
       break;
     }
     if (batch->control() || code == Errc::ok) end = batch->next_offset();
+    const bool is_whole = batch->record_count() - 1 == batch->last_offset_delta();
+    result.has_gap = result.has_gap || !is_whole || batch->base_offset() > result.end;
     result.end = batch->next_offset();
-    result.epoch = batch->record_count() - 1 == batch->last_offset_delta() ? batch->leader_epoch() : -1;
+    result.epoch = is_whole ? batch->leader_epoch() : -1;
     result.newest_timestamp = batch->max_timestamp();
   }
   append_fillers(end, result.end, result.newest_timestamp, out);
   if (const Errc reason = batches.end_reason(); reason != Errc::ok && reason != Errc::torn)
     defect = "is damaged or has a format from before Kafka 0.11";
-  if (defect != nullptr) result.problem = bad_batch_text(result.end, defect);
+  if (defect != nullptr) result.problem = bad_batch_text(result.end, defect, next);
   if (plain_.bytes_held() > wire::PlainRecords::kBytesMax) plain_ = {};
   return result;
 }

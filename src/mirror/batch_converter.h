@@ -22,6 +22,7 @@ struct Converted {
   // then reach into a later epoch.
   std::int32_t epoch = -1;
   WallMs newest_timestamp = -1;
+  bool has_gap = false;   // an offset has no record in the source, so compaction may have removed one
   std::string problem{};  // the reason why the batch at `end` cannot be copied, if there is one
 };
 

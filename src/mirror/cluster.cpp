@@ -15,7 +15,9 @@ using MetadataCall = async_client::TypedKafkaCall<wire::MetadataRequest, wire::M
 
 }  // namespace
 
-Leaders::Leaders(const wire::MetadataResponse& metadata) : metadata_(metadata) {
+Leaders::Leaders(const wire::MetadataResponse& metadata) {
+  for (const auto& broker : metadata.brokers)
+    addresses_[broker.node_id] = client::address_text(broker.host, broker.port);
   for (const wire::MetadataResponse::Topic& each : metadata.topics) {
     const std::string_view name = each.name.value_or("");
     topics_[name] = &each;
@@ -31,7 +33,8 @@ const wire::MetadataResponse::Topic* Leaders::topic(std::string_view name) const
 Leaders::Leader Leaders::of(std::string_view topic, std::int32_t index) const {
   const auto found = partitions_.find({topic, index});
   if (found == partitions_.end()) return {};
-  return {client::address_in(metadata_, found->second->leader_id), found->second->leader_epoch};
+  const auto address = addresses_.find(found->second->leader_id);
+  return {address == addresses_.end() ? std::string_view() : address->second, found->second->leader_epoch};
 }
 
 Cluster::Cluster(MirrorContext& context, Side side)
@@ -101,7 +104,7 @@ void Cluster::learn_brokers(const wire::MetadataResponse& metadata) {
 
 void Cluster::report_source(std::string_view cluster_id, std::string_view error) {
   if (context_.source_cluster_id == cluster_id && context_.source_error == error) return;
-  if (context_.source_error.empty() && !error.empty())
+  if (context_.logs_source_errors && context_.source_error.empty() && !error.empty())
     context_.environment.warn(context_.definition.name, error);
   context_.source_cluster_id = cluster_id;
   context_.source_error = error;
@@ -140,6 +143,14 @@ Task<Result<Metadata>> Cluster::metadata(const std::vector<std::string>* names) 
   co_return std::unexpected(*first_error);
 }
 
+Task<Result<client::ServerKind>> Cluster::kind() {
+  const wire::ApiVersionsRequest request{.client_software_name = "escd", .client_software_version = "1"};
+  const auto reply = co_await ask<wire::ApiVersionsResponse>(any_broker(), request);
+  if (!reply) co_return std::unexpected(reply.error());
+  if (reply->message.error_code != wire::ErrorCode::none) co_return failure(reply->message.error_code);
+  co_return client::ServerKind::of(reply->message);
+}
+
 Task<Result<std::vector<ListedOffset>>> Cluster::list_offsets(const std::string& address,
                                                               std::span<const Place> places,
                                                               OffsetKind kind) {
@@ -151,7 +162,7 @@ Task<Result<std::vector<ListedOffset>>> Cluster::list_offsets(const std::string&
   Request request;
   request.isolation_level = kind == OffsetKind::last_stable ? 1 : 0;
   request.topics = list.topics();
-  request.timeout_ms = kTimeout / kMillisecond;
+  request.timeout_ms = kSourceTimeout / kMillisecond;
   const auto reply = co_await ask<wire::ListOffsetsResponse>(address, request);
   if (!reply) co_return std::unexpected(reply.error());
   std::map<std::pair<std::string_view, std::int32_t>, ListedOffset> found;

@@ -10,6 +10,7 @@
 
 #include "context.h"
 #include "esc/client/reply.h"
+#include "esc/client/server_kind.h"
 #include "esc/wire/api/metadata.h"
 
 namespace esc::mirror {
@@ -38,14 +39,15 @@ class Leaders {
 
   // Returns null if the response lacks the topic.
   [[nodiscard]] const wire::MetadataResponse::Topic* topic(std::string_view name) const;
+  [[nodiscard]] std::size_t brokers() const { return addresses_.size(); }
   struct Leader {
-    std::string address;  // empty if the partition has no leader
+    std::string_view address;  // empty if the partition has no leader
     std::int32_t epoch = -1;
   };
   [[nodiscard]] Leader of(std::string_view topic, std::int32_t index) const;
 
  private:
-  const wire::MetadataResponse& metadata_;
+  std::map<std::int32_t, std::string> addresses_;  // by node id
   std::map<std::string_view, const wire::MetadataResponse::Topic*> topics_;
   std::map<std::pair<std::string_view, std::int32_t>, const wire::MetadataResponse::Partition*> partitions_;
 };
@@ -54,6 +56,8 @@ class Cluster {
  public:
   enum class Side : std::uint8_t { local, source };
   static constexpr Nanos kTimeout = 60 * kSecond;
+  // A broker that has lost power closes no connection, and holds a round for this time.
+  static constexpr Nanos kSourceTimeout = 15 * kSecond;
   static inline const std::string kThisNode;  // the address of this node, for the local cluster
 
   Cluster(MirrorContext& context, Side side);
@@ -64,7 +68,8 @@ class Cluster {
   [[nodiscard]] Task<Result<Reply<Response>>> ask(const std::string& address, const Request& request,
                                                   std::int16_t newest = INT16_MAX) {
     async_client::TypedKafkaCall<Request, Response> call(request);
-    const Status status = co_await perform(address, call, kTimeout, newest);
+    const Nanos time_limit = side_ == Side::source ? kSourceTimeout : kTimeout;
+    const Status status = co_await perform(address, call, time_limit, newest);
     if (!status) co_return std::unexpected(status.error());
     co_return std::move(call.reply);
   }
@@ -80,6 +85,8 @@ class Cluster {
   [[nodiscard]] const std::string& any_broker() const { return addresses_[preferred_ % addresses_.size()]; }
   // Makes metadata() prefer another broker, because this one may have stale metadata.
   void try_another_broker() { ++preferred_; }
+
+  [[nodiscard]] Task<Result<client::ServerKind>> kind();
 
   // Returns one result for each place.
   [[nodiscard]] Task<Result<std::vector<ListedOffset>>> list_offsets(const std::string& address,

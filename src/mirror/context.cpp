@@ -30,4 +30,13 @@ std::string lost_topic_text(std::string_view what) {
          "; keep the copy with esctl mirror promote --force --topic, or discard it with esctl mirror resync";
 }
 
+std::string diverged_text(bool unconfirmed, std::int64_t common_end, std::int64_t end) {
+  if (!unconfirmed) return lost_topic_text(kDiverged);
+  if (common_end < 0 || common_end > end)
+    return lost_topic_text("the source was promoted with other records than this cluster has");
+  return lost_topic_text(
+      fmt::format("only this cluster has the offsets {} to {}, because the source was promoted before them",
+                  common_end, end - 1));
+}
+
 }  // namespace esc::mirror

@@ -9,6 +9,8 @@ namespace {
 constexpr Nanos kRoutePauseMin = 20 * kMillisecond;
 constexpr Nanos kRoutePauseMax = kSecond;
 constexpr Nanos kProbeInterval = 5 * kSecond;
+// A fetcher alternates between the source and the local commit, so a small source needs several per broker.
+constexpr std::size_t kFetchersMin = 4;
 
 }  // namespace
 
@@ -32,12 +34,12 @@ void Copier::assign(wire::Array<wire::DescribeMirrorsResponse::Topic> topics) {
       // Around a split, two Raft groups may report the partition.
       if (partition == nullptr)
         partition = std::make_shared<PartitionCopy>(context_, copied, described.index);
-      partition->load(described);
+      partition->load(described, topic.compacted ? topic.delete_retention_ms : -1);
     }
   }
   for (const auto& [key, partition] : partitions_) partition->drop();
   if (!partitions_.empty()) {
-    for (auto& [address, fetcher] : fetchers_) fetcher.review();
+    for (auto& [key, fetcher] : fetchers_) fetcher.review();
   }
   partitions_ = std::move(assigned);
   alarm_.ring();
@@ -53,7 +55,7 @@ std::vector<std::string> Copier::topics_to_route() const {
   for (const auto& [key, partition] : partitions_) {
     if (is_due(partition)) names.insert(partition->topic().name);
   }
-  for (const auto& [address, fetcher] : fetchers_) {
+  for (const auto& [key, fetcher] : fetchers_) {
     if (!fetcher.is_overdue()) continue;
     for (const auto& partition : fetcher.partitions()) names.insert(partition->topic().name);
   }
@@ -103,8 +105,11 @@ void Copier::route(const std::shared_ptr<PartitionCopy>& partition, const Leader
   } else if (leader.address.empty()) {
     partition->fail(source_error_text(wire::ErrorCode::leader_not_available));
   } else {
-    Fetcher& fetcher =
-        fetchers_.try_emplace(leader.address, context_, leader.address, budget_, alarm_).first->second;
+    const std::string address(leader.address);
+    const auto lanes = std::max<std::size_t>(kFetchersMin / leaders.brokers(), 1);
+    const std::pair key(address,
+                        static_cast<std::size_t>(partition->topic().since + partition->index()) % lanes);
+    Fetcher& fetcher = fetchers_.try_emplace(key, context_, address, budget_, alarm_).first->second;
     fetcher.add(partition, leader.epoch);
   }
 }

@@ -1,5 +1,5 @@
 // Copies the records of one mirror's partitions that this node leads. The copier finds each partition's
-// leader in the source, and passes the partition to the Fetcher of that broker.
+// leader in the source, and passes the partition to a Fetcher of that broker.
 #pragma once
 
 #include <map>
@@ -35,8 +35,8 @@ class Copier {
   Cluster source_{context_, Cluster::Side::source};
   FetchBudget budget_;
   Partitions partitions_;
-  std::map<std::string, Fetcher> fetchers_;  // by broker address
-  async::Tasks task_;                        // the last member, because the coroutine uses the others
+  std::map<std::pair<std::string, std::size_t>, Fetcher> fetchers_;  // by broker address and number
+  async::Tasks task_;  // the last member, because the coroutine uses the others
 };
 
 }  // namespace esc::mirror

@@ -223,6 +223,7 @@ std::vector<PendingChange> Fetcher::convert(const wire::FetchResponse& response,
         changes.push_back({&partition, partition.change(), converted.end, converted.newest_timestamp});
         changes.back().request.source_epoch =
             converted.epoch < 0 ? -1 : std::max(converted.epoch, partition.epoch());
+        changes.back().request.lacks_tombstones = converted.has_gap && partition.may_miss_tombstones();
         starts.push_back(start);
       } else if (converted.problem.empty()) {
         partition.recover();

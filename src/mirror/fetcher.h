@@ -1,4 +1,4 @@
-// Copies the partitions that one broker of the source leads. A fetch session (KIP-227) keeps the cost of a
+// Copies partitions that one broker of the source leads. A fetch session (KIP-227) keeps the cost of a
 // fetch independent of the number of idle partitions.
 #pragma once
 

@@ -20,6 +20,10 @@ constexpr std::size_t kGroupsAtOnce = 100;
 constexpr std::size_t kOffsetsAtOnce = 5000;
 constexpr std::int16_t kOffsetFetchByNameMax = 9;
 
+bool is_denied(ErrorCode code) {
+  return code == ErrorCode::group_authorization_failed;
+}
+
 // A request for one coordinator.
 struct GroupBatch {
   std::string address;
@@ -116,7 +120,7 @@ std::vector<CopiedOffset> changes_of(const GroupOffsets& source, const GroupOffs
 }
 
 Task<Status> send_offsets(Cluster& local, const std::string& address, const wire::CopyOffsetsRequest& request,
-                          Items& items) {
+                          const Groups& source, Items& items) {
   const auto reply = co_await local.ask<wire::CopyOffsetsResponse>(address, request);
   if (!reply) co_return std::unexpected(reply.error());
   if (reply->message.results.size() != request.groups.size())
@@ -125,9 +129,16 @@ Task<Status> send_offsets(Cluster& local, const std::string& address, const wire
     const auto code = static_cast<ErrorCode>(reply->message.results[i]);
     const auto item = items.find(request.groups[i].name);
     if (client::passes(code) || code == ErrorCode::unknown_topic_id) co_return local.failure(code);
+    // Only a group whose ACL the source has revoked is a copy without an item.
+    const std::string name(request.groups[i].name);
+    if (const ErrorCode hidden = source.at(name).code; code == ErrorCode::none && is_denied(hidden))
+      items[name].block(source_error_text(hidden));
     // A group that only this cluster has is no obstacle.
     if (code == ErrorCode::none || item == items.end()) continue;
-    if (code == ErrorCode::duplicate_resource)
+    if (code == ErrorCode::duplicate_resource && request.groups[i].reclaims)
+      item->second.block(
+          "a client uses the consumer group here, so it is not copied; stop the client, or delete the group");
+    else if (code == ErrorCode::duplicate_resource)
       item->second.block("a consumer group of this name already exists here and is not copied; delete it");
     else if (code == ErrorCode::invalid_commit_offset_size)
       item->second.block("this cluster has no room for the consumer group; raise tuning.consumer_groups");
@@ -205,11 +216,14 @@ Task<Status> store_offsets(Cluster& local, const OffsetCopy& copy, const Groups&
         const std::string name(*next);
         const auto& changes =
             offsets.emplace_back(changes_of(source.at(name), stored.at(name), topics, copy.writes_all));
-        if (!changes.empty()) groups.push_back({*next, changes});
+        // The response to a request without changes shows whether the group is a copy.
+        const bool may_be_hidden = is_denied(source.at(name).code) && !stored.at(name).offsets.empty();
+        if (!changes.empty() || may_be_hidden)
+          groups.push_back({*next, changes, copy.reclaims && !source.at(name).offsets.empty()});
         count += changes.size();
       }
       const wire::CopyOffsetsRequest request{copy.mirror, copy.round, groups};
-      if (!groups.empty()) status = co_await send_offsets(local, batch->address, request, items);
+      if (!groups.empty()) status = co_await send_offsets(local, batch->address, request, source, items);
     }
   }
   co_return status;

@@ -40,8 +40,9 @@ using ReachedTopics = std::map<std::string, ReachedTopic, std::less<>>;
 struct OffsetCopy {
   std::int64_t mirror = 0;
   std::int64_t round = 0;
-  bool writes_all =
-      false;  // also writes unchanged groups, so that they reject the rounds of a former controller
+  // Also writes unchanged groups, so that they reject the late requests of earlier rounds.
+  bool writes_all = false;
+  bool reclaims = false;  // makes the source's groups copies if this cluster has them without members
 };
 
 // Makes the local offsets in `topics` equal to those of the source. Adds an obstacle for each group that this

@@ -19,13 +19,17 @@ wire::CopyRecordsRequest::Partition PartitionCopy::change() const {
       .topic_id = topic_->id, .index = index_, .since = topic_->since, .end = end_, .previous_epoch = epoch_};
 }
 
-void PartitionCopy::load(const wire::DescribeMirrorsResponse::Partition& described) {
+void PartitionCopy::load(const wire::DescribeMirrorsResponse::Partition& described,
+                         std::int64_t delete_retention_ms) {
+  delete_retention_ms_ = delete_retention_ms;
+  marked_complete_at_ = std::max(marked_complete_at_, described.complete_at_ms);
   missed_ = described.missed;
   if (phase_ != Phase::unloaded) return;
   end_ = described.end;
   epoch_ = described.source_epoch;
+  unconfirmed_ = described.unconfirmed;
   if (described.diverged)
-    fail(lost_topic_text(kDiverged), true);
+    fail(diverged_text(described.unconfirmed, described.common_end, described.end), true);
   else
     phase_ = Phase::unrouted;
 }
@@ -98,6 +102,9 @@ void PartitionCopy::saw_source_end(std::int64_t source_end, WallMs at) {
 }
 
 void PartitionCopy::advance(std::int64_t end, std::int32_t epoch, WallMs timestamp) {
+  if (end > end_ && marked_complete_at_ == 0) marked_complete_at_ = context_.environment.wall_ms();
+  // The status should not show a large lag for a partition that has caught up.
+  if (end > end_ && end >= source_end_ && lag_ms() > kIdleFetchMs) context_.report_again.ring();
   end_ = end;
   epoch_ = epoch;
   if (end_ >= target_) {
@@ -111,6 +118,12 @@ void PartitionCopy::advance(std::int64_t end, std::int32_t epoch, WallMs timesta
 WallMs PartitionCopy::complete_at() const {
   const bool is_complete = phase_ == Phase::fetching && end_ >= source_end_;
   return is_complete ? std::max(complete_at_, *confirmed_at) : complete_at_;
+}
+
+bool PartitionCopy::may_miss_tombstones() const {
+  if (delete_retention_ms_ < 0 || marked_complete_at_ == 0) return false;
+  const WallMs known = std::max(marked_complete_at_, has_reached_target_ ? complete_at() : 0);
+  return context_.environment.wall_ms() - known > delete_retention_ms_;
 }
 
 std::int64_t PartitionCopy::lag_ms() const {

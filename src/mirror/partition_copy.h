@@ -29,13 +29,15 @@ class PartitionCopy {
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] std::int64_t end() const { return end_; }
   [[nodiscard]] std::int32_t epoch() const { return epoch_; }
+  [[nodiscard]] bool is_unconfirmed() const { return unconfirmed_; }
   [[nodiscard]] Nanos retry_at() const { return retry_at_; }
   // Returns a request that is conditional on the end of the copy, and changes nothing yet.
   [[nodiscard]] wire::CopyRecordsRequest::Partition change() const;
 
   // --- transitions ---
 
-  void load(const wire::DescribeMirrorsResponse::Partition& described);
+  // `delete_retention_ms` is negative unless the topic is compacted.
+  void load(const wire::DescribeMirrorsResponse::Partition& described, std::int64_t delete_retention_ms = -1);
   void route(std::int32_t leader_epoch);
   // These two have no effect unless a Fetcher owns the partition.
   void uncheck();
@@ -59,6 +61,8 @@ class PartitionCopy {
 
   [[nodiscard]] std::int64_t lag_records() const { return std::max<std::int64_t>(source_end_ - end_, 0); }
   [[nodiscard]] std::int64_t lag_ms() const;
+  // Returns true if the source may already have removed a tombstone that the copy needs.
+  [[nodiscard]] bool may_miss_tombstones() const;
   [[nodiscard]] std::int64_t missed() const { return missed_; }
   // Returns an empty text unless the problem has lasted longer than a failover.
   [[nodiscard]] std::string_view lasting_problem() const;
@@ -80,6 +84,9 @@ class PartitionCopy {
   std::int32_t epoch_ = -1;         // the source's leader epoch at `end_`
   std::int32_t leader_epoch_ = -1;  // the source's current leader epoch
   std::int64_t missed_ = 0;
+  bool unconfirmed_ = false;
+  std::int64_t delete_retention_ms_ = -1;
+  WallMs marked_complete_at_ = 0;  // from the mark; 0 while the copy has no record
 
   std::string problem_;
   bool stopped_ = false;

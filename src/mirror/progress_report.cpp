@@ -1,7 +1,6 @@
 #include "progress_report.h"
 
 #include "esc/base/text.h"
-#include "esc/client/mirror_summary.h"
 
 namespace esc::mirror {
 namespace {
@@ -10,12 +9,9 @@ namespace {
 constexpr std::size_t kMessageBytesMax = 2 * kKiB;
 
 wire::MirrorState reported_state(const catalog::Mirror& mirror) {
-  const std::vector<wire::String> topics(mirror.topics.excluded.begin(), mirror.topics.excluded.end());
-  const std::vector<wire::String> groups(mirror.groups.excluded.begin(), mirror.groups.excluded.end());
-  return client::mirror_state({.cluster_id = mirror.cluster_id,
-                               .excluded_topics = topics,
-                               .excluded_groups = groups,
-                               .paused = mirror.paused});
+  if (!mirror.started()) return wire::MirrorState::not_started;
+  if (mirror.promoted()) return wire::MirrorState::promoted;
+  return mirror.paused ? wire::MirrorState::paused : wire::MirrorState::following;
 }
 
 }  // namespace
@@ -66,7 +62,13 @@ void ProgressReport::add(const MirrorContext& context, const Copier* copier, con
   mirror.runs_rounds = true;
   mirror.complete_at_ms = rounds->complete_at;
   mirror.round = {round.ticket, round.finished, cut(round.held_by, kMessageBytesMax), arrays.items};
+  for (const std::string& note : rounds->access.notes) arrays.notes.push_back(cut(note, kMessageBytesMax));
+  for (const std::string& problem : rounds->access.problems)
+    arrays.security_problems.push_back(cut(problem, kMessageBytesMax));
+  arrays.written_topics.assign(rounds->written_topics.begin(), rounds->written_topics.end());
   mirror.setting_notes = arrays.notes;
+  mirror.security_problems = arrays.security_problems;
+  mirror.written_topics = arrays.written_topics;
 }
 
 std::vector<std::byte> ProgressReport::encode() const {

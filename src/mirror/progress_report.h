@@ -25,6 +25,8 @@ class ProgressReport {
     std::vector<Response::Problem> problems;
     std::vector<Response::Item> items;
     std::vector<wire::String> notes;
+    std::vector<wire::String> security_problems;
+    std::vector<wire::String> written_topics;
   };
   static void add_partitions(const Copier& copier, Arrays& arrays);
   static void add_items(const RoundReport& round, Arrays& arrays);

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "esc/base/units.h"
 
@@ -14,6 +15,7 @@ struct Item {
   std::uint64_t fingerprint = 0;
   std::string obstacle{};
   bool needs_operator = false;
+  bool is_taken = false;  // a topic of this cluster has the name
 
   void block(std::string reason) {
     obstacle = std::move(reason);
@@ -31,6 +33,11 @@ struct RoundReport {
   Items groups{};
 };
 
+struct AccessReport {
+  std::vector<std::string> problems{};  // these prevent a clean promotion
+  std::vector<std::string> notes{};
+};
+
 // Survives a restart of the rounds.
 struct RoundHistory {
   std::int64_t requested_ticket = 0;
@@ -38,6 +45,8 @@ struct RoundHistory {
   WallMs complete_at = -1;
   RoundReport latest{};
   std::set<std::string> setting_notes{};
+  AccessReport access{};
+  std::set<std::string> written_topics{};
 };
 
 }  // namespace esc::mirror

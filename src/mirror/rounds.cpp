@@ -46,7 +46,7 @@ Task<void> Rounds::run() {
       status = co_await run_round(report);
     else
       status = co_await list_topics(report);
-    report.finished = status.has_value();
+    last_round_finished_ = report.finished = status.has_value();
     report.held_by = status ? "" : status.error().message;
     if (!status) source_.try_another_broker();
     if (status && is_started) history_.complete_at = began_at;
@@ -58,11 +58,21 @@ Task<void> Rounds::run() {
   }
 }
 
+// An unsupported source or a missing permission appears as a security problem, which ends the creation at
+// once.
 Task<Status> Rounds::list_topics(RoundReport& report) {
   auto synced = co_await topics_.sync(false);
-  if (!synced) co_return std::unexpected(synced.error());
-  report.topics = std::move(synced->items);
-  co_return Status();
+  Status status;
+  if (synced) {
+    report.topics = std::move(synced->items);
+    status = co_await access_.sync(true);
+  } else {
+    status = std::unexpected(synced.error());
+  }
+  history_.access.problems.clear();
+  if (!status && status.error().code == Errc::unsupported)
+    history_.access.problems.push_back(status.error().message);
+  co_return status;
 }
 
 // New topics are copied even while the consumer groups cannot be read.
@@ -77,7 +87,8 @@ Task<Status> Rounds::run_round(RoundReport& report) {
   report.groups = items_of(*groups);
   if (!synced->held_by.empty()) co_return held(synced->held_by);
   std::vector<Position> positions;
-  Status status = co_await read_positions(*synced, is_requested, positions);
+  const Leaders leaders(synced->metadata.message);
+  Status status = co_await read_positions(*synced, leaders, is_requested, positions);
   if (!status) co_return status;
   ReachedTopics reached;
   for (const Position& position : positions) {
@@ -87,10 +98,19 @@ Task<Status> Rounds::run_round(RoundReport& report) {
     reached[topic.name].ends.push_back(position.end);
   }
   status = co_await wait_for_copies(positions, report);
+  if (status) status = co_await check_epochs(positions);
+  for (const Position& position : positions) {
+    if (position.copy.lacks_tombstones)
+      report.topics[position.place.topic->name].block(lost_topic_text(kLacksTombstones));
+  }
+  // A request of an unfinished round or of a former controller may still be on its way.
   const OffsetCopy copy{static_cast<std::int64_t>(context_.definition.id.value()),
-                        (controller_term_ << 32) | ++count_, is_requested};
+                        (controller_term_ << 32) | ++count_, is_requested || !last_round_finished_,
+                        context_.definition.reverse};
   if (status) status = co_await store_offsets(local_, copy, *groups, reached, report.groups);
   if (status) status = co_await follow_log_starts(positions);
+  if (status && is_requested && !history_.access.problems.empty())
+    status = held(history_.access.problems.front());
   co_return status;
 }
 
@@ -106,28 +126,29 @@ Task<Result<Groups>> Rounds::read_source_groups(bool stable) {
   co_return groups;
 }
 
-Task<Status> Rounds::read_positions(const SyncedTopics& synced, bool with_stable,
+Task<Status> Rounds::read_positions(const SyncedTopics& synced, const Leaders& leaders, bool with_stable,
                                     std::vector<Position>& positions) {
-  const Leaders leaders(synced.metadata.message);
-  std::map<std::string, std::vector<std::size_t>> by_leader;
+  const WallMs now = context_.environment.wall_ms();
+  std::map<std::string_view, std::vector<std::size_t>> by_leader;
   for (const CopiedTopic& topic : synced.copies) {
     for (std::int32_t index = 0; index < topic.partitions; ++index) {
       const Leaders::Leader leader = leaders.of(topic.name, index);
       if (leader.address.empty())
         co_return held(fmt::format("{}-{} has no leader in the source", topic.name, index));
       by_leader[leader.address].push_back(positions.size());
-      positions.push_back({{&topic, index, leader.epoch}});
+      positions.push_back({{&topic, index, leader.epoch}, leader.address, now});
     }
   }
   const std::array kinds = {std::pair(OffsetKind::log_start, &Position::log_start),
                             std::pair(OffsetKind::high_watermark, &Position::end),
                             std::pair(OffsetKind::last_stable, &Position::last_stable)};
   for (const auto& led : by_leader) {
+    const std::string address(led.first);
     std::vector<Place> places;
     for (const std::size_t at : led.second) places.push_back(positions[at].place);
     for (const auto& kind : kinds) {
       if (kind.first == OffsetKind::last_stable && !with_stable) continue;
-      const auto listed = co_await source_.list_offsets(led.first, places, kind.first);
+      const auto listed = co_await source_.list_offsets(address, places, kind.first);
       if (!listed) co_return std::unexpected(listed.error());
       for (std::size_t i = 0; i < places.size(); ++i) {
         const ListedOffset& each = (*listed)[i];
@@ -159,10 +180,10 @@ Task<Status> Rounds::wait_for_copies(std::vector<Position>& positions, RoundRepo
     RoundReport interim = report;
     std::int64_t missing = 0;
     for (const Position* const position : waiting) {
-      missing += std::max<std::int64_t>(position->end - position->copied, 0);
+      missing += std::max<std::int64_t>(position->end - position->copy.high_watermark, 0);
       const std::string reason = position->obstacle();
       interim.topics[position->place.topic->name].obstacle = reason;
-      if (interim.held_by.empty() || position->diverged)
+      if (interim.held_by.empty() || position->copy.diverged)
         interim.held_by = "topic " + position->place.topic->name + ": " + reason;
     }
     const Nanos now = environment.now();
@@ -183,8 +204,33 @@ Task<Status> Rounds::wait_for_copies(std::vector<Position>& positions, RoundRepo
   }
 }
 
+// A copy whose source has just lost records looks complete until its fetcher notices the loss.
+Task<Status> Rounds::check_epochs(const std::vector<Position>& positions) {
+  std::map<std::string, std::vector<CopyEnd>> by_leader;
+  for (const Position& each : positions) {
+    if (each.copy.source_epoch >= 0 && each.copy.source_epoch < each.place.leader_epoch)
+      by_leader[std::string(each.leader)].push_back(
+          {each.place, each.copy.high_watermark, each.copy.source_epoch});
+  }
+  for (auto& led : by_leader) {
+    const Status status = co_await compare_epochs(source_, led.first, led.second);
+    if (!status) co_return status;
+    for (const CopyEnd& copy : led.second) {
+      if (copy.code == wire::ErrorCode::none && !copy.is_lost) continue;
+      co_return held(fmt::format(
+          "{}-{}: {}", copy.place.topic->name, copy.place.index,
+          copy.code == wire::ErrorCode::none ? std::string(kDiverged) : source_error_text(copy.code)));
+    }
+  }
+  co_return Status();
+}
+
 std::string Rounds::Position::obstacle() const {
-  if (diverged) return fmt::format("partition {} is stopped: {}", place.index, lost_topic_text(kDiverged));
+  const std::int64_t copied = copy.high_watermark;
+  if (copy.diverged)
+    return fmt::format("partition {} is stopped: {}", place.index,
+                       diverged_text(copy.unconfirmed, copy.common_end, copied));
+  if (copy.unconfirmed) return fmt::format("partition {} is not yet compared with the source", place.index);
   if (last_stable < end && copied >= last_stable)
     return fmt::format("partition {} has an open transaction in the source at offset {}; wait until it ends",
                        place.index, last_stable);
@@ -206,7 +252,8 @@ Task<Status> Rounds::visit_copies(const Positions& positions, const LogStarts& l
     const auto* const topic = leaders.topic(position->place.topic->name);
     if (topic == nullptr || topic->topic_id != position->place.topic->id)
       co_return held("the copy of topic " + position->place.topic->name + " was deleted");
-    by_leader[leaders.of(position->place.topic->name, position->place.index).address].push_back(position);
+    by_leader[std::string(leaders.of(position->place.topic->name, position->place.index).address)].push_back(
+        position);
   }
   by_leader.erase("");
   for (const auto& led : by_leader) {
@@ -219,6 +266,8 @@ Task<Status> Rounds::visit_copies(const Positions& positions, const LogStarts& l
         const auto start = log_starts.find({topic.id, position->place.index});
         partitions.push_back({.topic_id = topic.id, .index = position->place.index, .since = topic.since});
         if (start != log_starts.end()) partitions.back().log_start = start->second;
+        if (topic.compacted) partitions.back().source_end = position->end;
+        partitions.back().source_end_at_ms = position->read_at;
       }
       const wire::CopyRecordsRequest request{partitions};
       const auto reply = co_await local_.ask<wire::CopyRecordsResponse>(led.first, request);
@@ -227,9 +276,7 @@ Task<Status> Rounds::visit_copies(const Positions& positions, const LogStarts& l
         co_return local_.failure(reply->message.error_code);
       for (std::size_t i = 0; i < some.size(); ++i) {
         const auto& result = reply->message.partitions[i];
-        if (result.error_code != wire::ErrorCode::none) continue;
-        some[i]->copied = result.high_watermark;
-        some[i]->diverged = result.diverged;
+        if (result.error_code == wire::ErrorCode::none) some[i]->copy = result;
       }
     }
   }

@@ -4,6 +4,7 @@
 
 #include "esc/wire/api/copy_records.h"
 #include "group_offsets.h"
+#include "source_check.h"
 #include "topic_sync.h"
 
 namespace esc::mirror {
@@ -20,13 +21,16 @@ class Rounds {
   // The offsets of one partition of the source.
   struct Position {
     Place place;
+    std::string_view leader{};  // the address in the source
+    WallMs read_at = 0;
     std::int64_t log_start = 0;
     std::int64_t last_stable = 0;
     std::int64_t end = 0;
-    std::int64_t copied = -1;  // the high watermark of the copy
-    bool diverged = false;
+    wire::CopyRecordsResponse::Partition copy{};
 
-    [[nodiscard]] bool is_reached() const { return copied >= end && !diverged; }
+    [[nodiscard]] bool is_reached() const {
+      return copy.high_watermark >= end && !copy.diverged && !copy.unconfirmed;
+    }
     // Returns the reason why the copy has not reached the position.
     [[nodiscard]] std::string obstacle() const;
   };
@@ -37,9 +41,10 @@ class Rounds {
   [[nodiscard]] Task<Status> list_topics(RoundReport& report);
   [[nodiscard]] Task<Status> run_round(RoundReport& report);
   [[nodiscard]] Task<Result<Groups>> read_source_groups(bool stable);
-  [[nodiscard]] Task<Status> read_positions(const SyncedTopics& synced, bool with_stable,
-                                            std::vector<Position>& positions);
+  [[nodiscard]] Task<Status> read_positions(const SyncedTopics& synced, const Leaders& leaders,
+                                            bool with_stable, std::vector<Position>& positions);
   [[nodiscard]] Task<Status> wait_for_copies(std::vector<Position>& positions, RoundReport& report);
+  [[nodiscard]] Task<Status> check_epochs(const std::vector<Position>& positions);
   // Reads the high watermarks of the copies, and passes them their entries of `log_starts`.
   [[nodiscard]] Task<Status> visit_copies(const Positions& positions, const LogStarts& log_starts);
   [[nodiscard]] Task<Status> follow_log_starts(std::vector<Position>& positions);
@@ -50,10 +55,12 @@ class Rounds {
   const std::int64_t controller_term_;
   std::uint32_t& count_;
   std::int64_t seen_ticket_ = 0;  // the last request before the current round began
+  bool last_round_finished_ = false;
   Alarm alarm_{context_.environment};
   Cluster source_{context_, Cluster::Side::source};
   Cluster local_{context_, Cluster::Side::local};
-  TopicSync topics_{context_, source_, local_, history_.setting_notes};
+  AccessSync access_{context_, source_, local_, history_.access};
+  TopicSync topics_{context_, source_, local_, access_, history_.setting_notes};
   // The log start offsets of the last finished round, by local topic id. They are older than the committed
   // offsets of the current round.
   LogStarts log_starts_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "progress_report.h"
+#include "promoted_topics.h"
 #include "rounds.h"
 
 namespace esc::mirror {
@@ -14,28 +15,6 @@ constexpr Nanos kReportPauseMin = 5 * kMillisecond;
 constexpr Nanos kReportInterval = kSecond;
 constexpr Nanos kRequestLifetime = 15 * kSecond;
 
-NameFilter filter_of(wire::Array<wire::String> included, wire::Array<wire::String> excluded) {
-  return {{included.begin(), included.end()}, {excluded.begin(), excluded.end()}};
-}
-
-catalog::Mirror mirror_of(const wire::MirrorDefinition& given) {
-  return {.name = std::string(given.name),
-          .id = Index(static_cast<std::uint64_t>(given.id)),
-          .source = std::string(given.source),
-          .credentials = std::string(given.credentials),
-          .cluster_id = std::string(given.cluster_id),
-          .topics = filter_of(given.topics, given.excluded_topics),
-          .groups = filter_of(given.groups, given.excluded_groups),
-          .bytes_per_second = given.bytes_per_second,
-          .delete_delay_ms = given.delete_delay_ms,
-          .paused = given.paused};
-}
-
-bool is_promoted(const catalog::Mirror& mirror) {
-  return std::ranges::count(mirror.topics.excluded, "*") > 0 &&
-         std::ranges::count(mirror.groups.excluded, "*") > 0;
-}
-
 // The parts of one mirror. Each part uses the members above it.
 struct RunningMirror {
   explicit RunningMirror(MirrorContext given) : context(std::move(given)) {}
@@ -45,6 +24,7 @@ struct RunningMirror {
   std::int64_t controller_term = -1;
   std::optional<Copier> copier{};
   std::optional<Rounds> rounds{};
+  std::optional<PromotedWatch> watch{};
 };
 
 }  // namespace
@@ -88,8 +68,10 @@ class Service::Impl {
     while (true) {
       const std::optional<Nanos> interval = mirrors_.empty() ? std::nullopt : std::optional(kReportInterval);
       co_await report_again_.wait(interval);
+      const Nanos began = environment_.now();
       environment_.publish(report());
-      co_await sleep_for(environment_, kReportPauseMin);
+      const Nanos pause = std::clamp(4 * (environment_.now() - began), kReportPauseMin, kReportInterval);
+      co_await sleep_for(environment_, pause);
     }
   }
 
@@ -118,14 +100,25 @@ class Service::Impl {
   // A changed definition ends the current round, which may have read groups or topics that are now promoted.
   void update(RunningMirror& mirror, const wire::DescribeMirrorsResponse::Mirror& described,
               std::int64_t term) {
-    catalog::Mirror definition = mirror_of(described.definition);
-    if (definition != mirror.context.definition || term != mirror.controller_term) mirror.rounds.reset();
+    catalog::Mirror definition = catalog::Mirror::of(described.definition);
+    const auto source_of = [](const catalog::Mirror& each) {
+      return std::tie(each.cluster_id, each.source, each.credentials);
+    };
+    if (definition != mirror.context.definition || term != mirror.controller_term) {
+      mirror.rounds.reset();
+      mirror.watch.reset();
+    }
     // The connections of a mirror that was not started have not verified the cluster id.
-    if (definition.cluster_id != mirror.context.definition.cluster_id) mirror.copier.reset();
-    const bool runs = !definition.paused && !is_promoted(definition);
+    if (source_of(definition) != source_of(mirror.context.definition)) mirror.copier.reset();
+    const bool runs = !definition.paused && !definition.promoted();
     mirror.context.definition = std::move(definition);
     mirror.controller_term = term;
+    if (term >= 0 && !mirror.watch &&
+        std::ranges::count(described.topics, false, &wire::DescribeMirrorsResponse::Topic::follows) > 0)
+      mirror.watch.emplace(mirror.context, mirror.history.written_topics);
+    if (mirror.watch) mirror.watch->assign(described.topics);
     if (!runs) {
+      mirror.history.access = {};
       mirror.copier.reset();
       mirror.context.source_error.clear();
       mirror.history.latest = {};

@@ -4,11 +4,12 @@
 #include <deque>
 
 #include "copied_settings.h"
-#include "esc/catalog/node_settings.h"
 #include "esc/base/text.h"
 #include "esc/broker/audit.h"
+#include "esc/catalog/node_settings.h"
 #include "esc/wire/api/copy_topics.h"
 #include "esc/wire/api/node_status.h"
+#include "promoted_topics.h"
 
 namespace esc::mirror {
 namespace {
@@ -62,9 +63,19 @@ Task<Result<SyncedTopics>> TopicSync::sync(bool all_settings) {
   SyncedTopics synced;
   synced.metadata = std::move(*metadata);
   std::vector<const SourceTopic*> topics = select(*copies, all_settings, synced);
-  Status status = co_await drop_taken_names(*copies, topics, synced.items);
+  Status status = co_await drop_taken_names(*copies, topics, synced);
   if (!status) co_return std::unexpected(status.error());
   if (!context_.definition.started()) co_return std::move(synced);
+  // A new topic needs its DENY ACLs first, because an existing ALLOW may already cover it.
+  const auto is_new = [&copies](const SourceTopic* topic) { return !copies->contains(name_of(*topic)); };
+  const bool is_urgent = all_settings || std::ranges::any_of(topics, is_new);
+  status = co_await access_.sync(is_urgent);
+  if (!status) {
+    for (const SourceTopic* const topic : topics) {
+      if (is_new(topic)) synced.items[std::string(name_of(*topic))].obstacle = status.error().message;
+    }
+    std::erase_if(topics, is_new);
+  }
   bool has_changed = false;
   for (std::size_t at = 0; at < topics.size(); at += kTopicsAtOnce) {
     const auto some = std::span(topics).subspan(at, std::min(kTopicsAtOnce, topics.size() - at));
@@ -102,7 +113,9 @@ std::vector<const TopicSync::SourceTopic*> TopicSync::select(const Copies& copie
 }
 
 Task<Status> TopicSync::drop_taken_names(const Copies& copies, std::vector<const SourceTopic*>& topics,
-                                         Items& items) {
+                                         SyncedTopics& synced) {
+  Items& items = synced.items;
+  reclaimed_.clear();
   std::vector<std::string> names;
   for (const SourceTopic* const topic : topics) {
     if (!copies.contains(name_of(*topic))) names.emplace_back(name_of(*topic));
@@ -110,11 +123,37 @@ Task<Status> TopicSync::drop_taken_names(const Copies& copies, std::vector<const
   if (names.empty()) co_return Status();
   const auto local = co_await local_.metadata(&names);
   if (!local) co_return std::unexpected(local.error());
+  if (context_.definition.reverse) {
+    const Leaders source(synced.metadata.message);
+    const Status status = co_await find_reclaimed(local->message, source);
+    if (!status) co_return status;
+  }
   for (const SourceTopic& topic : local->message.topics) {
-    if (topic.topic_id != wire::Uuid()) items[std::string(name_of(topic))].block(std::string(kNameTaken));
+    if (topic.topic_id == wire::Uuid() || reclaimed_.contains(name_of(topic))) continue;
+    Item& item = items[std::string(name_of(topic))];
+    item.block(std::string(kNameTaken));
+    item.is_taken = true;
   }
   std::erase_if(topics,
                 [&](const SourceTopic* topic) { return items.find(name_of(*topic))->second.needs_operator; });
+  co_return Status();
+}
+
+Task<Status> TopicSync::find_reclaimed(const wire::MetadataResponse& local, const Leaders& source) {
+  const auto kind = co_await source_.kind();
+  if (!kind) co_return std::unexpected(kind.error());
+  if (!kind->is_escd)
+    co_return fail(Errc::unsupported, "a reverse mirror needs an escd cluster as its source; omit --reverse");
+  const auto described = co_await describe_promoted(source_, source_.any_broker());
+  if (!described) co_return std::unexpected(described.error());
+  const Leaders here(local);
+  for (const auto& promoted : described->message.promoted) {
+    const SourceTopic* const own = here.topic(promoted.name);
+    const SourceTopic* const theirs = source.topic(promoted.name);
+    if (own != nullptr && theirs != nullptr && own->topic_id == promoted.source_id &&
+        theirs->topic_id == promoted.id && own->partitions.size() <= theirs->partitions.size())
+      reclaimed_.emplace(promoted.name, own->topic_id);
+  }
   co_return Status();
 }
 
@@ -143,12 +182,15 @@ Task<Result<bool>> TopicSync::update(const Copies& copies, std::span<const Sourc
     while (notes_.size() > kNotesMax) notes_.erase(std::prev(notes_.end()));
     const auto copy = copies.find(result.resource_name);
     if (copy != copies.end() && !lacks_partitions(copy->second, *topic) &&
+        (copy->second.compacts_from == 0 || copy->second.compacts_from > context_.environment.wall_ms()) &&
         accepted_[copy->second.id] == hash_of(wanted))
       continue;
     auto& view = views.emplace_back();
     for (const auto& [key, value] : settings.emplace_back(std::move(wanted))) view.push_back({key, value});
     changes.push_back(
         {result.resource_name, topic->topic_id, static_cast<std::int32_t>(topic->partitions.size()), view});
+    if (const auto own = reclaimed_.find(result.resource_name); own != reclaimed_.end())
+      changes.back().reclaimed = own->second;
   }
   if (changes.empty()) co_return false;
   const wire::CopyTopicsRequest request{context_.definition.name, changes};
@@ -170,7 +212,7 @@ Task<Result<bool>> TopicSync::update(const Copies& copies, std::span<const Sourc
 void TopicSync::collect(const Copies& copies, SyncedTopics& synced) const {
   for (const SourceTopic& topic : synced.metadata->topics) {
     const auto item = synced.items.find(name_of(topic));
-    if (item == synced.items.end() || item->second.obstacle == kNameTaken) continue;
+    if (item == synced.items.end() || item->second.is_taken) continue;
     const auto copy = copies.find(name_of(topic));
     const bool is_readable = copy != copies.end() && topic.error_code == wire::ErrorCode::none;
     if (is_readable && copy->second.source_id != topic.topic_id) continue;

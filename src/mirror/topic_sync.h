@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "cluster.h"
+#include "access_sync.h"
 #include "esc/catalog/topic_settings.h"
 #include "round_report.h"
 
@@ -18,8 +18,9 @@ struct SyncedTopics {
 
 class TopicSync {
  public:
-  TopicSync(MirrorContext& context, Cluster& source, Cluster& local, std::set<std::string>& notes)
-      : context_(context), source_(source), local_(local), notes_(notes) {}
+  TopicSync(MirrorContext& context, Cluster& source, Cluster& local, AccessSync& access,
+            std::set<std::string>& notes)
+      : context_(context), source_(source), local_(local), access_(access), notes_(notes) {}
 
   // Unless `all_settings` is true, each call compares the settings of only some existing copies. If the
   // mirror is not started, the call only lists the topics.
@@ -34,7 +35,9 @@ class TopicSync {
   [[nodiscard]] std::vector<const SourceTopic*> select(const Copies& copies, bool all_settings,
                                                        SyncedTopics& synced);
   [[nodiscard]] Task<Status> drop_taken_names(const Copies& copies, std::vector<const SourceTopic*>& topics,
-                                              Items& items);
+                                              SyncedTopics& synced);
+  // Fills in `reclaimed_`.
+  [[nodiscard]] Task<Status> find_reclaimed(const wire::MetadataResponse& local, const Leaders& source);
   // Returns true if it has changed a copy.
   [[nodiscard]] Task<Result<bool>> update(const Copies& copies, std::span<const SourceTopic* const> topics,
                                           Items& items);
@@ -44,8 +47,11 @@ class TopicSync {
   MirrorContext& context_;
   Cluster& source_;
   Cluster& local_;
+  AccessSync& access_;
   std::set<std::string>& notes_;
   std::map<wire::Uuid, std::size_t> accepted_;  // the hash of the last accepted settings, by local topic id
+  std::map<std::string, wire::Uuid, std::less<>>
+      reclaimed_;  // the local topics that the source has copied and promoted
   std::size_t syncs_ = 0;
 };
 

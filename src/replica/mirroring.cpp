@@ -54,7 +54,8 @@ std::expected<Index, Errc> Mirroring::append_copy(Partition& partition, const Co
   Errc code = Errc::ok;
   if (change.end < Offset(0)) {
     if (!mark.diverged && !mark.unconfirmed) code = follow_positions(partition, mark, change);
-  } else if (change.end != partition.next_offset() || !same_epoch || mark.diverged || change.confirms != mark.unconfirmed) {
+  } else if (change.end != partition.next_offset() || !same_epoch || mark.diverged ||
+             change.confirms != mark.unconfirmed) {
     code = Errc::out_of_order;
   } else if (change.confirms) {
     code = confirm(partition, mark, change);
@@ -137,7 +138,8 @@ Errc Mirroring::append_batches(Partition& partition, MirrorMark mark, const Copy
   return code;
 }
 
-// No client has written since the mark, so equal ends mean that this cluster has no record after the promotion.
+// No client has written since the mark, so equal ends mean that this cluster has no record after the
+// promotion.
 Errc Mirroring::confirm(Partition& partition, MirrorMark mark, const CopyChange& change) {
   mark.common_end = change.source_end;
   mark.complete_at = change.source_end_at;
@@ -150,7 +152,8 @@ Errc Mirroring::follow_positions(Partition& partition, MirrorMark mark, const Co
   if (change.source_end >= Offset(0) && partition.high_watermark() >= change.source_end && mark.has_copied &&
       change.source_end_at - mark.complete_at >= change.mark_interval_ms)
     mark.complete_at = change.source_end_at;
-  return change.log_start >= Offset(0) ? follow_log_start(partition, mark, change) : set_mark(partition, mark);
+  return change.log_start >= Offset(0) ? follow_log_start(partition, mark, change)
+                                       : set_mark(partition, mark);
 }
 
 Errc Mirroring::follow_log_start(Partition& partition, MirrorMark mark, const CopyChange& change) {

@@ -3,10 +3,10 @@
 #include "esc/wire/api/alter_mirror.h"
 #include "esc/wire/api/copy_access.h"
 #include "esc/wire/api/copy_offsets.h"
-#include "esc/wire/api/export_users.h"
 #include "esc/wire/api/copy_records.h"
 #include "esc/wire/api/copy_topics.h"
 #include "esc/wire/api/describe_mirrors.h"
+#include "esc/wire/api/export_users.h"
 #include "esc/wire/api/mirror_progress.h"
 
 namespace esc::wire {

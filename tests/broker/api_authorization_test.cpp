@@ -10,7 +10,6 @@
 #include "esc/wire/api/consumer_group_heartbeat.h"
 #include "esc/wire/api/copy_access.h"
 #include "esc/wire/api/copy_offsets.h"
-#include "esc/wire/api/export_users.h"
 #include "esc/wire/api/copy_records.h"
 #include "esc/wire/api/copy_topics.h"
 #include "esc/wire/api/create_partitions.h"
@@ -35,6 +34,7 @@
 #include "esc/wire/api/describe_users.h"
 #include "esc/wire/api/elect_leaders.h"
 #include "esc/wire/api/end_txn.h"
+#include "esc/wire/api/export_users.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/api/find_coordinator.h"
 #include "esc/wire/api/group_lag.h"
@@ -494,7 +494,8 @@ TEST_F(EachApi, is_refused_without_its_right) {
                            ApiKey::list_groups,       ApiKey::list_transactions,
                            ApiKey::alter_user,        ApiKey::alter_user_scram_credentials,
                            ApiKey::alter_mirror,      ApiKey::copy_topics,
-                           ApiKey::copy_records,      ApiKey::copy_offsets, ApiKey::copy_access, ApiKey::export_users};
+                           ApiKey::copy_records,      ApiKey::copy_offsets,
+                           ApiKey::copy_access,       ApiKey::export_users};
   for (const auto& some : {of_topics(), of_groups(), of_transactions(), of_settings(), of_cluster()}) {
     for (const Without& each : some) {
       SCOPED_TRACE(wire::api_info(each.api).name);

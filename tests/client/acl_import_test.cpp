@@ -57,7 +57,8 @@ TEST(AclImport, fails_if_a_deny_cannot_be_enforced) {
 }
 
 TEST(AclImport, names_a_deny_that_has_no_effect_on_either_side) {
-  const auto plan = plan_acl_import({source_acl(kImportDeny, "client.example")}, HostMatching::text, false, "");
+  const auto plan =
+      plan_acl_import({source_acl(kImportDeny, "client.example")}, HostMatching::text, false, "");
   ASSERT_TRUE(plan.unenforceable.empty());
   ASSERT_EQ(plan.left_out.size(), 1u);
   EXPECT_TRUE(
@@ -67,9 +68,13 @@ TEST(AclImport, names_a_deny_that_has_no_effect_on_either_side) {
 TEST(AclImport, copies_acls_for_groups_on_request) {
   const std::set acls{source_acl(kImportAllow, "*", "Group:staff"),
                       source_acl(kImportDeny, "*", "Group:interns")};
-  EXPECT_TRUE(plan_acl_import(acls, HostMatching::text, false, "add a flag").unenforceable.at(0).ends_with("add a flag"));
+  EXPECT_TRUE(plan_acl_import(acls, HostMatching::text, false, "add a flag")
+                  .unenforceable.at(0)
+                  .ends_with("add a flag"));
   EXPECT_EQ(plan_acl_import(acls, HostMatching::text, true, "").rules, acls);
-  EXPECT_EQ(plan_acl_import({source_acl(kImportDeny, "*", "Group:*")}, HostMatching::text, true, "").unenforceable.size(), 1u);
+  EXPECT_EQ(plan_acl_import({source_acl(kImportDeny, "*", "Group:*")}, HostMatching::text, true, "")
+                .unenforceable.size(),
+            1u);
 }
 
 }  // namespace

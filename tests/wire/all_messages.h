@@ -17,7 +17,6 @@
 #include "esc/wire/api/consumer_group_heartbeat.h"
 #include "esc/wire/api/copy_access.h"
 #include "esc/wire/api/copy_offsets.h"
-#include "esc/wire/api/export_users.h"
 #include "esc/wire/api/copy_records.h"
 #include "esc/wire/api/copy_topics.h"
 #include "esc/wire/api/create_acls.h"
@@ -45,6 +44,7 @@
 #include "esc/wire/api/describe_users.h"
 #include "esc/wire/api/elect_leaders.h"
 #include "esc/wire/api/end_txn.h"
+#include "esc/wire/api/export_users.h"
 #include "esc/wire/api/fetch.h"
 #include "esc/wire/api/find_coordinator.h"
 #include "esc/wire/api/group_lag.h"
@@ -133,7 +133,8 @@ void for_each_own_message(Visit&& visit) {
       MoveReplicasRequest, MoveReplicasResponse, SplitRaftGroupRequest, SplitRaftGroupResponse,
       UpgradeRequest, UpgradeResponse, AlterMirrorRequest, AlterMirrorResponse, DescribeMirrorsRequest,
       DescribeMirrorsResponse, MirrorProgressRequest, MirrorProgressResponse, CopyTopicsRequest,
-      CopyTopicsResponse, CopyRecordsRequest, CopyRecordsResponse, CopyOffsetsRequest, CopyOffsetsResponse, CopyAccessRequest, CopyAccessResponse, ExportUsersRequest, ExportUsersResponse>();
+      CopyTopicsResponse, CopyRecordsRequest, CopyRecordsResponse, CopyOffsetsRequest, CopyOffsetsResponse,
+      CopyAccessRequest, CopyAccessResponse, ExportUsersRequest, ExportUsersResponse>();
 }
 
 }  // namespace esc::wire::test

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <ctime>
 #include <utility>
 
 #include "esc/base/moment.h"
@@ -14,6 +13,7 @@
 #include "json.h"
 #include "mirror_client.h"
 #include "offsets_client.h"
+#include "record_format.h"
 #include "table.h"
 
 namespace esc::esctl {
@@ -52,13 +52,8 @@ std::string mirror_lag_text(std::int64_t lag_ms) {
 }
 
 std::string mirror_round_time_text(std::int64_t time_ms) {
-  const std::time_t seconds = time_ms / 1000;
-  std::tm utc{};
-  std::array<char, 64> text{};
-  if (::gmtime_r(&seconds, &utc) != nullptr)
-    (void)std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &utc);
   return fmt::format("{} ago, at {}", duration_text(std::max<std::int64_t>(wall_ms() - time_ms, 0)),
-                     text.data());
+                     iso_time(time_ms));
 }
 
 Json mirror_obstacles_json(const std::vector<MirrorObstacle>& obstacles) {
@@ -116,25 +111,29 @@ Status confirm_mirror_change(bool confirmed, const std::string& question) {
   return {};
 }
 
-// Sends an action that needs only the name. `done` is its past participle.
-Status change_mirror(const Options& options, MirrorClient& cluster, const std::string& name,
-                     wire::MirrorAction action, std::string_view done) {
-  const std::string_view verb = done.substr(0, done.size() - 1);
-  if (Status status = cluster.alter(action, verb, {.mirror = {.name = name}}); !status) return status;
+// `done` is the past participle of an action.
+void print_mirror_change(const Options& options, const std::string& name, std::string_view done) {
   if (options.output == Output::json) {
     fmt::print("{}\n", Json::object().set("name", name).set(done, true).text());
   } else {
     fmt::print("Mirror {} is {}.\n", shown(name), done);
   }
-  return {};
 }
 
-Status store_mirror(MirrorClient& cluster, const MirrorCreateOptions& wanted) {
+// Sends an action that needs only the name.
+Status change_mirror(const Options& options, MirrorClient& cluster, const std::string& name,
+                     wire::MirrorAction action, std::string_view done) {
+  Status status = cluster.alter(action, done.substr(0, done.size() - 1), {.mirror = {.name = name}});
+  if (status) print_mirror_change(options, name, done);
+  return status;
+}
+
+Status store_mirror(MirrorClient& cluster, wire::MirrorAction action, const MirrorCreateOptions& wanted) {
   const auto topics = mirror_pattern_views(wanted.topics.included);
   const auto excluded_topics = mirror_pattern_views(wanted.topics.excluded);
   const auto groups = mirror_pattern_views(wanted.groups.included);
   const auto excluded_groups = mirror_pattern_views(wanted.groups.excluded);
-  return cluster.alter(wire::MirrorAction::create, "create",
+  return cluster.alter(action, action == wire::MirrorAction::create ? "create" : "alter",
                        {.mirror = {.name = wanted.name,
                                    .source = wanted.source,
                                    .credentials = wanted.credentials,
@@ -143,7 +142,10 @@ Status store_mirror(MirrorClient& cluster, const MirrorCreateOptions& wanted) {
                                    .groups = groups,
                                    .excluded_groups = excluded_groups,
                                    .bytes_per_second = wanted.bytes_per_second,
-                                   .delete_delay_ms = wanted.delete_delay_ms},
+                                   .delete_delay_ms = wanted.delete_delay_ms,
+                                   .copies_acls = wanted.copies_acls,
+                                   .copies_users = wanted.copies_users,
+                                   .reverse = wanted.reverse},
                         .open = wanted.open});
 }
 
@@ -165,6 +167,11 @@ Result<SourceCheck> await_mirror_source(const Options& options, MirrorClient& cl
       continue;
     }
     reports = cluster.reports(mirror->definition.id);
+    for (const NodeMirrorReport& each : reports.nodes) {
+      if (each.mirror != nullptr && !each.mirror->security_problems.empty())
+        return fail(Errc::invalid_argument, fmt::format("cannot create mirror {}: {}", shown(name),
+                                                        shown(each.mirror->security_problems[0])));
+    }
     SourceCheck check = check_mirror_source(reports.nodes, Deadline::clock::now() < nodes_due);
     if (!check.is_final && !is_last) continue;
     if (check.errors.empty()) return check;
@@ -237,6 +244,10 @@ Json mirror_status_json(const wire::MirrorDefinition& mirror, const MirrorSummar
   json.set("complete_at_ms", json_or_null(summary.complete_at_ms))
       .set("round_held_by", summary.round_held_by);
   json.set("not_copied", mirror_obstacles_json(summary.not_copied));
+  json.set("security_problems", mirror_names_json(summary.security_problems));
+  json.set("written_topics", mirror_names_json(summary.written_topics));
+  json.set("acls", mirror.copies_acls).set("users", mirror.copies_users).set("reverse", mirror.reverse);
+  json.set("bytes_per_second", mirror.bytes_per_second).set("delete_delay_ms", mirror.delete_delay_ms);
   return json.set("setting_notes", mirror_names_json(summary.setting_notes));
 }
 
@@ -263,6 +274,12 @@ void print_mirror_status(const wire::MirrorDefinition& mirror, const MirrorSumma
   line("State:", mirror_state_name(summary.state));
   line("Source:", shown(mirror.source) +
                       (mirror.cluster_id.empty() ? "" : " (cluster " + shown(mirror.cluster_id) + ")"));
+  line("Options:",
+       fmt::format(
+           "delete delay {}{}{}{}{}", duration_text(mirror.delete_delay_ms),
+           mirror.bytes_per_second > 0 ? ", " + size_text(mirror.bytes_per_second) + "/s per node" : "",
+           mirror.copies_acls ? ", ACLs and quotas" : "", mirror.copies_users ? ", users" : "",
+           mirror.reverse ? ", reverse" : ""));
   const auto following = std::ranges::count(summary.topics, true, &MirrorSummary::Topic::follows);
   line("Topics:", fmt::format("{} following with {}, {} promoted", following,
                               mirror_count_text(summary.partitions, "partition"),
@@ -288,7 +305,13 @@ void print_mirror_status(const wire::MirrorDefinition& mirror, const MirrorSumma
   print_mirror_section("Errors from the source", summary.source_errors, mirror_node_error_text);
   print_mirror_section("Unreachable nodes", summary.unreachable_nodes, mirror_node_error_text);
   print_mirror_section("Not copied", summary.not_copied, mirror_obstacle_text);
-  print_mirror_section("Topic settings", summary.setting_notes, shown);
+  print_mirror_section("ACLs, quotas and users", summary.security_problems, shown);
+  print_mirror_section("Differences from the source", summary.setting_notes, shown);
+  if (!summary.written_topics.empty())
+    fmt::print(
+        "\nThe source has records that were not copied before the promotion of {}.\n"
+        "Move their producers to this cluster. esctl mirror delete ends this check.\n",
+        mirror_topics_text(summary.written_topics));
 }
 
 struct MirrorPromotion {
@@ -332,6 +355,11 @@ std::string forced_promotion_warning(const MirrorSummary& summary, const MirrorS
   if (unreported > 0)
     text += fmt::format(" The lag of {} is unknown.", mirror_count_text(unreported, "partition"));
   text += "\n  - Transactions may be incomplete, and consumer groups may repeat work.\n";
+  if (!promotion.topics.empty() && selection.groups != NamePatterns{"*"})
+    text +=
+        "  - Consumer groups that still follow no longer wait for the records of these topics. If one writes "
+        "to\n"
+        "    them, promote it now, or it may later skip work.\n";
   text += fmt::format("  - Each partition skips {}.\n", mirror_count_text(promotion.gap, "offset"));
   return text + "  - You must fence the old cluster, so that no application continues to use it.\n";
 }
@@ -436,14 +464,83 @@ Result<Json> preview_mirror_resync(const Options& options, const MirrorClient& c
   return json;
 }
 
+Result<wire::DescribeMirrorsResponse::Topic> following_topic(const FoundMirror& mirror,
+                                                             const std::string& name) {
+  const auto topic = std::ranges::find(mirror.topics, name, &wire::DescribeMirrorsResponse::Topic::name);
+  if (topic == mirror.topics.end())
+    return fail(Errc::not_found,
+                fmt::format("mirror {} has no topic {}", shown(mirror.definition.name), shown(name)));
+  if (topic->follows) return *topic;
+  return fail(Errc::invalid_argument, fmt::format("topic {} is promoted and no longer follows mirror {}",
+                                                  shown(name), shown(mirror.definition.name)));
+}
+
+// Returns the first offset that the skip drops.
+Result<std::int64_t> check_mirror_skip(const MirrorClient& cluster, const FoundMirror& mirror,
+                                       const MirrorSkipOptions& wanted) {
+  const MirrorSummary summary = summarize_mirror(mirror, cluster.reports(mirror.definition.id).nodes);
+  const TopicPartition partition{wanted.topic, wanted.partition};
+  if (std::ranges::none_of(summary.problems, [&](const MirrorSummary::Problem& each) {
+        return each.stopped && each.topic == wanted.topic &&
+               std::ranges::count(each.partitions, wanted.partition) > 0;
+      }))
+    return fail(Errc::invalid_argument, fmt::format("{} has not stopped; see esctl mirror status {}",
+                                                    shown(partition.text()), shown(wanted.name)));
+  Session session = cluster.session();
+  const auto ends = list_offsets(session, {partition}, wire::kLatestTimestamp);
+  if (!ends) return std::unexpected(ends.error());
+  const std::int64_t end = ends->at(partition);
+  const std::int64_t lag =
+      std::ranges::find(summary.topics, wanted.topic, &MirrorSummary::Topic::name)->lag_records;
+  if (wanted.to > end && wanted.to - end <= lag) return end;
+  return fail(
+      Errc::invalid_argument,
+      fmt::format("--to must be above {}, the end of the copy, and not beyond the end of the source", end));
+}
+
 }  // namespace
+
+Status mirror_alter(const Options& options, const MirrorCreateOptions& wanted) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  Status status = store_mirror(*cluster, wire::MirrorAction::alter, wanted);
+  if (status) print_mirror_change(options, wanted.name, "altered");
+  return status;
+}
+
+Status mirror_skip(const Options& options, const MirrorSkipOptions& wanted) {
+  auto cluster = MirrorClient::open(options);
+  if (!cluster) return std::unexpected(cluster.error());
+  const auto mirror = cluster->find(wanted.name);
+  if (!mirror) return std::unexpected(mirror.error());
+  const auto topic = following_topic(*mirror, wanted.topic);
+  if (!topic) return std::unexpected(topic.error());
+  const auto from = check_mirror_skip(*cluster, *mirror, wanted);
+  if (!from) return std::unexpected(from.error());
+  const std::string offsets = fmt::format("the offsets {} to {} of {}-{}", *from, wanted.to - 1,
+                                          shown(wanted.topic), wanted.partition);
+  if (Status status = confirm_mirror_change(wanted.confirmed, "Never copy " + offsets + "?"); !status)
+    return status;
+  const wire::MirrorDefinition::Skip skip{topic->id, wanted.partition, wanted.to};
+  const wire::AlterMirrorRequest request{
+      .mirror = {.name = wanted.name, .bytes_per_second = -1, .delete_delay_ms = -1, .skips = {&skip, 1}}};
+  if (Status status = cluster->alter(wire::MirrorAction::alter, "alter", request); !status) return status;
+  if (options.output == Output::json) {
+    Json json = Json::object();
+    json.set("name", wanted.name).set("topic", wanted.topic).set("partition", wanted.partition);
+    fmt::print("{}\n", json.set("from", *from).set("to", wanted.to).text());
+  } else {
+    fmt::print("Mirror {} skips {}.\n", shown(wanted.name), offsets);
+  }
+  return {};
+}
 
 Status mirror_create(const Options& options, const MirrorCreateOptions& wanted) {
   auto cluster = MirrorClient::open(options);
   if (!cluster) return std::unexpected(cluster.error());
   const auto replaced = cluster->find(wanted.name);
   if (!replaced && replaced.error().code != Errc::not_found) return std::unexpected(replaced.error());
-  if (Status status = store_mirror(*cluster, wanted); !status) return status;
+  if (Status status = store_mirror(*cluster, wire::MirrorAction::create, wanted); !status) return status;
   MirrorReports reports;
   const auto source =
       await_mirror_source(options, *cluster, wanted.name, replaced ? replaced->definition.id : -1, reports);
@@ -552,14 +649,8 @@ Status mirror_resync(const Options& options, const MirrorResyncOptions& wanted) 
   if (!cluster) return std::unexpected(cluster.error());
   const auto mirror = cluster->find(wanted.name);
   if (!mirror) return std::unexpected(mirror.error());
-  const auto topic =
-      std::ranges::find(mirror->topics, wanted.topic, &wire::DescribeMirrorsResponse::Topic::name);
-  if (topic == mirror->topics.end())
-    return fail(Errc::not_found,
-                fmt::format("mirror {} has no topic {}", shown(wanted.name), shown(wanted.topic)));
-  if (!topic->follows)
-    return fail(Errc::invalid_argument, fmt::format("topic {} is promoted and no longer follows mirror {}",
-                                                    shown(wanted.topic), shown(wanted.name)));
+  const auto topic = following_topic(*mirror, wanted.topic);
+  if (!topic) return std::unexpected(topic.error());
   auto partitions = preview_mirror_resync(options, *cluster, *topic);
   if (!partitions) return std::unexpected(partitions.error());
   const std::string question = fmt::format("Delete the copy of topic {}?", shown(wanted.topic));

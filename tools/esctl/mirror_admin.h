@@ -12,6 +12,7 @@
 
 namespace esc::esctl {
 
+// For `alter`, an empty text or a negative number keeps the current value.
 struct MirrorCreateOptions {
   std::string name;
   std::string source;
@@ -21,6 +22,9 @@ struct MirrorCreateOptions {
   std::int64_t bytes_per_second = 0;  // 0 for no limit
   std::int64_t delete_delay_ms = std::int64_t{24} * 3600 * 1000;
   bool open = false;
+  bool copies_acls = false;
+  bool copies_users = false;
+  bool reverse = false;
 };
 struct MirrorPromoteOptions {
   std::string name;
@@ -36,6 +40,13 @@ struct MirrorResyncOptions {
   std::string topic;
   bool confirmed = false;
 };
+struct MirrorSkipOptions {
+  std::string name;
+  std::string topic;
+  std::int32_t partition = 0;
+  std::int64_t to = 0;
+  bool confirmed = false;
+};
 struct MirrorVerifyOptions {
   std::string name;
   NamePatterns topics;
@@ -43,6 +54,8 @@ struct MirrorVerifyOptions {
 };
 
 [[nodiscard]] Status mirror_create(const Options& options, const MirrorCreateOptions& wanted);
+[[nodiscard]] Status mirror_alter(const Options& options, const MirrorCreateOptions& wanted);
+[[nodiscard]] Status mirror_skip(const Options& options, const MirrorSkipOptions& wanted);
 [[nodiscard]] Status mirror_list(const Options& options);
 [[nodiscard]] Status mirror_status(const Options& options, const std::string& name, bool shows_topics);
 [[nodiscard]] Status mirror_promote(const Options& options, const MirrorPromoteOptions& wanted);

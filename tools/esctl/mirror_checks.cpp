@@ -5,12 +5,13 @@
 #include <map>
 #include <utility>
 
+#include "esc/catalog/mirror.h"
+
 namespace esc::esctl {
 
 namespace {
 
 constexpr std::int64_t kPromotionGapBase = 10'000'000;
-constexpr std::int64_t kPromotionGapMax = 100'000'000'000;  // the controller rejects a larger gap
 
 // A topic or consumer group as two rounds list it.
 struct ItemInRounds {
@@ -148,7 +149,7 @@ std::int64_t default_promotion_gap(const MirrorSummary& summary, const NamePatte
   for (const MirrorSummary::Topic& topic : summary.topics) {
     if (matches_any(topics, topic.name)) lag = std::max(lag, topic.lag_records);
   }
-  return kPromotionGapBase + std::min(lag, kPromotionGapMax - kPromotionGapBase);
+  return kPromotionGapBase + std::min(lag, catalog::kPromotionGapMax - kPromotionGapBase);
 }
 
 RecordDigest digest_record(std::int64_t offset, std::int64_t timestamp, const wire::Record& record) {

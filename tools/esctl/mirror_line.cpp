@@ -27,26 +27,27 @@ void add_mirror_patterns(CLI::App& command, const char* option, NamePatterns& pa
       ->each([&patterns](const std::string& pattern) { patterns.push_back(typed(pattern)); });
 }
 
-void add_mirror_create(CLI::App& parent, const Options& options, Command& chosen) {
-  auto wanted = std::make_shared<MirrorCreateOptions>();
-  auto* app = add_mirror_command(parent, "create", "Start copying another cluster.", wanted->name);
+// Adds the options that `create` and `alter` share.
+void add_mirror_definition(CLI::App* app, MirrorCreateOptions* wanted, bool creates) {
+  const std::string all = creates ? " (default: all)" : " too";
   app->add_option("--from", wanted->source, "Addresses of one or more brokers of the source cluster")
-      ->required()
+      ->required(creates)
       ->type_name("HOST:PORT[,...]")
       ->check(check_address);
   app->add_option("--credentials", wanted->credentials,
                   "Connect with NAME.properties in each node's mirror.credentials_dir")
       ->type_name("NAME");
-  add_mirror_patterns(*app, "--topic", wanted->topics.included, "Copy these topics (default: all)");
-  add_mirror_patterns(*app, "--exclude-topic", wanted->topics.excluded, "Do not copy these topics");
-  add_mirror_patterns(*app, "--group", wanted->groups.included, "Copy these consumer groups (default: all)");
-  add_mirror_patterns(*app, "--exclude-group", wanted->groups.excluded, "Do not copy these consumer groups");
+  add_mirror_patterns(*app, "--topic", wanted->topics.included, "Copy these topics" + all);
+  add_mirror_patterns(*app, "--group", wanted->groups.included, "Copy these consumer groups" + all);
+  app->add_flag("--acls", wanted->copies_acls, "Also copy all ACLs and quotas");
+  app->add_flag("--users", wanted->copies_users,
+                "Also copy the users of an escd cluster, except administrators");
   const auto take_rate = [&rate = wanted->bytes_per_second](const std::string& text) {
     rate = parse_amount(text).value_or(-1);
     if (rate < 0) throw CLI::ValidationError("--rate", shown(text) + " is not a size such as 50MiB");
   };
   app->add_option_function<std::string>("--rate", take_rate,
-                                        "Bytes per second that each node may copy (default: no limit)")
+                                        "Bytes per second that each node may copy, or 0 for no limit")
       ->type_name("SIZE");
   const auto take_delay = [&delay = wanted->delete_delay_ms](const std::string& text) {
     delay = parse_length(text).value_or(-1);
@@ -54,8 +55,19 @@ void add_mirror_create(CLI::App& parent, const Options& options, Command& chosen
       throw CLI::ValidationError("--delete-delay", shown(text) + " is not a duration such as 2h");
   };
   app->add_option_function<std::string>("--delete-delay", take_delay,
-                                        "How long to keep records that the source has deleted (default: 24h)")
+                                        std::string("How long to keep records that the source has deleted") +
+                                            (creates ? " (default: 24h)" : ""))
       ->type_name("DURATION");
+}
+
+void add_mirror_create(CLI::App& parent, const Options& options, Command& chosen) {
+  auto wanted = std::make_shared<MirrorCreateOptions>();
+  auto* app = add_mirror_command(parent, "create", "Start copying another cluster.", wanted->name);
+  add_mirror_definition(app, wanted.get(), true);
+  add_mirror_patterns(*app, "--exclude-topic", wanted->topics.excluded, "Do not copy these topics");
+  add_mirror_patterns(*app, "--exclude-group", wanted->groups.excluded, "Do not copy these consumer groups");
+  app->add_flag("--reverse", wanted->reverse,
+                "Make the topics and consumer groups that the source has copied from this cluster follow it");
   app->add_flag("--open", wanted->open, "Create the mirror although this cluster does not enforce ACLs");
   app->footer(
       "\nIn a pattern, * matches any text. The mirror starts only if every node can reach the source.\n\n"
@@ -66,6 +78,37 @@ void add_mirror_create(CLI::App& parent, const Options& options, Command& chosen
     if (wanted->topics.included.empty()) wanted->topics.included.emplace_back("*");
     if (wanted->groups.included.empty()) wanted->groups.included.emplace_back("*");
     chosen = [&options, wanted] { return plain(mirror_create(options, *wanted)); };
+  });
+}
+
+void add_mirror_alter(CLI::App& parent, const Options& options, Command& chosen) {
+  auto wanted = std::make_shared<MirrorCreateOptions>();
+  wanted->bytes_per_second = wanted->delete_delay_ms = -1;
+  auto* app = add_mirror_command(parent, "alter", "Change the options of a mirror, or make it copy more.",
+                                 wanted->name);
+  add_mirror_definition(app, wanted.get(), false);
+  app->footer("\nTo stop copying a topic or a consumer group, promote it.");
+  app->callback([&options, &chosen, wanted] {
+    chosen = [&options, wanted] { return plain(mirror_alter(options, *wanted)); };
+  });
+}
+
+void add_mirror_skip(CLI::App& parent, const Options& options, Command& chosen) {
+  auto wanted = std::make_shared<MirrorSkipOptions>();
+  auto* app =
+      add_mirror_command(parent, "skip", "Drop a bad batch at which a partition has stopped.", wanted->name);
+  app->add_option("--topic", wanted->topic, "Name of the topic")->required()->type_name("TOPIC");
+  app->add_option("--partition", wanted->partition, "Index of the partition")
+      ->required()
+      ->type_name("N")
+      ->transform(decimal_from(0));
+  app->add_option("--to", wanted->to, "Offset at which the copy continues")
+      ->required()
+      ->type_name("OFFSET")
+      ->transform(decimal_from(0));
+  app->add_flag("--yes", wanted->confirmed, "Do not ask for confirmation");
+  app->callback([&options, &chosen, wanted] {
+    chosen = [&options, wanted] { return plain(mirror_skip(options, *wanted)); };
   });
 }
 
@@ -150,6 +193,7 @@ void add_mirror(CLI::App& root, Options& options, Command& chosen) {
         chosen = [&options, name, flag] { return plain(mirror_status(options, *name, *flag)); };
       })
       ->add_flag("--topics", *flag, "Also show each topic");
+  add_mirror_alter(*app, options, chosen);
   add_mirror_verify(*app, options, chosen);
   add_mirror_promote(*app, options, chosen);
   add_mirror_command(*app, "pause", "Finish a round, and then pause copying.", *name)
@@ -161,6 +205,7 @@ void add_mirror(CLI::App& root, Options& options, Command& chosen) {
     chosen = [&options, name] { return plain(mirror_resume(options, *name)); };
   });
   add_mirror_resync(*app, options, chosen);
+  add_mirror_skip(*app, options, chosen);
   add_mirror_command(*app, "delete", "Delete a mirror whose topics are promoted.", *name)
       ->callback([&options, &chosen, name] {
         chosen = [&options, name] { return plain(mirror_delete(options, *name)); };

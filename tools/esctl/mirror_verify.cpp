@@ -120,6 +120,9 @@ class MirrorVerifier {
 
   [[nodiscard]] Status run(const wire::MirrorDefinition& mirror, const std::vector<VerifiedTopic>& topics);
   [[nodiscard]] Status report(const Options& options, const std::string& name);
+  void add_uncopied(const MirrorObstacle& topic) {
+    differences_.push_back({topic.name, -1, -1, topic.reason});
+  }
 
  private:
   // Compares the metadata of a topic, and adds the partitions that both clusters have.
@@ -275,6 +278,12 @@ Status mirror_verify(const Options& options, const MirrorVerifyOptions& wanted) 
                  std::chrono::milliseconds(options.timeout_ms()), &*source_access);
   MirrorVerifier verifier(std::move(source), cluster->session());
   if (Status status = verifier.run(mirror->definition, *topics); !status) return status;
+  const MirrorSummary summary = summarize_mirror(*mirror, cluster->reports(mirror->definition.id).nodes);
+  for (const MirrorObstacle& each : summary.not_copied) {
+    if (each.kind == "topic" && matches_any(wanted.topics, each.name) &&
+        !std::ranges::binary_search(*topics, each.name, {}, &VerifiedTopic::name))
+      verifier.add_uncopied(each);
+  }
   return verifier.report(options, wanted.name);
 }
 

@@ -19,14 +19,6 @@ void append_integer(std::string& out, std::int64_t value) {
   out.append(digits.data(), digits.size());
 }
 
-std::string iso_time(std::int64_t time_ms) {
-  const std::time_t seconds = time_ms / 1000;
-  std::tm utc{};
-  if (time_ms < 0 || ::gmtime_r(&seconds, &utc) == nullptr) return "-";
-  return fmt::format("{}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", utc.tm_year + 1900, utc.tm_mon + 1,
-                     utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec, time_ms % 1000);
-}
-
 // Unlike json_string(), this function preserves every byte. Binary data becomes base64.
 void append_json_bytes(std::string& out, std::string_view name, wire::NullableBytes bytes) {
   out.append("\"").append(name).append(bytes ? "\":\"" : "\":null");
@@ -63,6 +55,14 @@ void append_json_record(std::string& out, const FetchedRecord& record) {
 }
 
 }  // namespace
+
+std::string iso_time(std::int64_t time_ms) {
+  const std::time_t seconds = time_ms / 1000;
+  std::tm utc{};
+  if (time_ms < 0 || ::gmtime_r(&seconds, &utc) == nullptr) return "-";
+  return fmt::format("{}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", utc.tm_year + 1900, utc.tm_mon + 1,
+                     utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec, time_ms % 1000);
+}
 
 std::string expand_escapes(std::string_view text) {
   constexpr std::string_view kLetters = "nrt0\\";

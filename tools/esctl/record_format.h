@@ -45,4 +45,7 @@ class RecordFormat {
 // Replaces \n, \r, \t, \0, \\ and \xHH. Any other backslash stays.
 [[nodiscard]] std::string expand_escapes(std::string_view text);
 
+// Returns the time in UTC, such as "2026-01-02T03:04:05.678Z", or "-" if it is negative.
+[[nodiscard]] std::string iso_time(std::int64_t time_ms);
+
 }  // namespace esc::esctl

@@ -106,12 +106,16 @@ Result<ImportSource> read_source(const Options& options, const UserImportOptions
     if (!source.locked.contains(std::string(user.user))) source.users.emplace_back(user.user);
   const auto rules = fetch_acls(*kafka);
   if (!rules) return std::unexpected(rules.error());
-  source.acls = client::plan_acl_import(*rules, client::host_matching_of(*kind), from.with_groups,
-                                        "add --with-groups if the user groups of both clusters have the same members");
+  source.acls =
+      client::plan_acl_import(*rules, client::host_matching_of(*kind), from.with_groups,
+                              "add --with-groups if the user groups of both clusters have the same members");
   if (!source.acls.unenforceable.empty())
-    return fail(Errc::unsupported,
-                fmt::format("nothing was imported, because this cluster cannot enforce the following DENY ACLs. Replace or "
-                            "remove them at the source, then import again:\n  {}", fmt::join(source.acls.unenforceable, "\n  ")));
+    return fail(
+        Errc::unsupported,
+        fmt::format(
+            "nothing was imported, because this cluster cannot enforce the following DENY ACLs. Replace or "
+            "remove them at the source, then import again:\n  {}",
+            fmt::join(source.acls.unenforceable, "\n  ")));
   kafka->set_deadline(options.deadline());
   // Earlier releases imported without DescribeConfigs, so a denial only leaves the quotas out.
   bool is_denied = false;

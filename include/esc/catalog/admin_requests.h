@@ -197,7 +197,7 @@ struct CopyTopic {
   TopicId source_id{};
   std::int32_t partitions = 0;
   TopicOverrides settings{};  // the effective values
-  TopicId reclaimed{};  // a reverse mirror makes the topic with this id follow instead of creating one
+  TopicId reclaimed{};        // a reverse mirror makes the topic with this id follow instead of creating one
   bool operator==(const CopyTopic&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.mirror, self.topic, self.source_id, self.partitions, self.settings, self.reclaimed);
@@ -227,9 +227,10 @@ struct AdminOutcome {
 };
 
 struct CatalogRequest {
-  using Asked = std::variant<CreateTopic, DeleteTopic, AddPartitions, ConfigureTopic, ConfigureOwner,
-                             ChooseLeader, RaiseRaftGroupCount, ChangeUser, RemoveUser, ChangeAcls,
-                             ChangeQuota, EndSession, MoveReplicas, SplitRaftGroup, ChangeMirror, CopyTopic, CopyAccess>;
+  using Asked =
+      std::variant<CreateTopic, DeleteTopic, AddPartitions, ConfigureTopic, ConfigureOwner, ChooseLeader,
+                   RaiseRaftGroupCount, ChangeUser, RemoveUser, ChangeAcls, ChangeQuota, EndSession,
+                   MoveReplicas, SplitRaftGroup, ChangeMirror, CopyTopic, CopyAccess>;
   Asked asked{};
   AdminOutcome outcome{};
   bool settled = false;  // the outcome is final, so the request must not be forwarded again

@@ -48,8 +48,8 @@ struct GroupContents {
   std::map<std::size_t, std::uint32_t> by_factor{};
 };
 
-// The ACLs, quotas and users that a mirror has copied, and may therefore change. A client's change of an entry
-// ends this ownership. Only an ACL can belong to several mirrors.
+// The ACLs, quotas and users that a mirror has copied, and may therefore change. A client's change of an
+// entry ends this ownership. Only an ACL can belong to several mirrors.
 struct CopiedAccess {
   std::set<auth::Acl> acls{};
   std::set<QuotaEntity> quotas{};

@@ -365,7 +365,8 @@ using CatalogCommand =
                  command::SetRaftGroupCount, command::SetUser, command::DeleteUser, command::ChangeAcls,
                  command::SetQuota, command::SetUserOfLevel4, command::SetLogouts, command::BeginMove,
                  command::SettleMembers, command::BeginSplit, command::FinishSplit, command::SetDraining,
-                 command::SetMirror, command::DeleteMirror, command::CreateCopy, command::Promote, command::UpdateCopy, command::CopyAccess>;
+                 command::SetMirror, command::DeleteMirror, command::CreateCopy, command::Promote,
+                 command::UpdateCopy, command::CopyAccess>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.

@@ -54,7 +54,8 @@ struct Mirror {
   bool operator==(const Mirror&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.name, self.id, self.source, self.credentials, self.cluster_id, self.topics, self.groups,
-           self.bytes_per_second, self.delete_delay_ms, self.paused, self.copies_acls, self.copies_users, self.reverse, self.skips);
+           self.bytes_per_second, self.delete_delay_ms, self.paused, self.copies_acls, self.copies_users,
+           self.reverse, self.skips);
   }
 };
 

@@ -30,7 +30,8 @@ struct EntityPart {
   // Returns the value of the field for a name in a request.
   [[nodiscard]] std::string stored_name(std::string_view given) const;
 };
-inline constexpr std::array kEntityParts = {EntityPart{"user", QuotaEntity::kUser, &QuotaEntity::user},
+inline constexpr std::array kEntityParts = {
+    EntityPart{"user", QuotaEntity::kUser, &QuotaEntity::user},
     EntityPart{"client-id", QuotaEntity::kClient, &QuotaEntity::client},
     EntityPart{"ip", QuotaEntity::kAddress, &QuotaEntity::address}};
 

@@ -1,4 +1,5 @@
-// Selects the ACLs that an import or a mirror copies, so that no client gets more access here than at the source.
+// Selects the ACLs that an import or a mirror copies, so that no client gets more access here than at the
+// source.
 #pragma once
 
 #include <set>

@@ -103,7 +103,7 @@ struct StoredGroup {
   std::uint64_t known_at = 0;       // version of the catalog on which the assignment is based
   std::int64_t empty_since_ms = 0;  // log time; meaningful only while the group has no members
   std::map<std::string, TopicOffsets, std::less<>> topics;
-  CopyMark copy;  // offsets do not expire while a mirror owns the group
+  CopyMark copy;                  // offsets do not expire while a mirror owns the group
   std::uint64_t released_by = 0;  // the last mirror that has owned the group, once `copy` is cleared
   [[nodiscard]] bool empty() const { return members.empty() && consumers.empty(); }
   // Returns true if a round may change the group. A round that `reclaims` may also take over an empty group,
@@ -161,8 +161,8 @@ void encode_remove(std::string_view group, std::vector<std::byte>& out);
 void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out);
 
 // Encodes a copy command. An offset of -1 is deleted.
-void encode_copy(std::string_view group, const CopyMark& mark, bool reclaims, const std::vector<OffsetToCommit>& offsets,
-                 std::vector<std::byte>& out);
+void encode_copy(std::string_view group, const CopyMark& mark, bool reclaims,
+                 const std::vector<OffsetToCommit>& offsets, std::vector<std::byte>& out);
 void encode_release(std::string_view group, std::vector<std::byte>& out);
 
 // Returns true if apply() accepts the command.

@@ -40,13 +40,14 @@ struct MirrorMark {
   bool unconfirmed = false;
   bool lacks_tombstones = false;  // the source may have removed a tombstone before it was copied
   // These two fields are also set by a promotion, for a later reverse mirror.
-  Offset common_end{-1};  // the end of the records that both clusters had at the promotion, or -1 if unknown
+  Offset common_end{-1};   // the end of the records that both clusters had at the promotion, or -1 if unknown
   WallMs complete_at = 0;  // the copy needs no tombstone that the source wrote before this time
 
   bool operator==(const MirrorMark&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.since, self.follows, self.writable_from, self.source_epoch, self.has_copied, self.diverged,
-           self.missed, self.log_starts, self.unconfirmed, self.lacks_tombstones, self.common_end, self.complete_at);
+           self.missed, self.log_starts, self.unconfirmed, self.lacks_tombstones, self.common_end,
+           self.complete_at);
   }
 };
 

@@ -90,8 +90,11 @@ std::string audit_text(const catalog::Mirror& mirror) {
   for (const std::string& pattern : mirror.groups.included) text += " group " + pattern;
   if (mirror.bytes_per_second >= 0) text += " rate " + std::to_string(mirror.bytes_per_second);
   if (mirror.delete_delay_ms >= 0) text += " delete_delay_ms " + std::to_string(mirror.delete_delay_ms);
-  for (const auto& skip : mirror.skips) text += " skip partition " + std::to_string(skip.partition) + " to " + std::to_string(skip.to);
-  return text.append(mirror.copies_acls ? " acls" : "").append(mirror.copies_users ? " users" : "").append(mirror.reverse ? " reverse" : "");
+  for (const auto& skip : mirror.skips)
+    text += " skip partition " + std::to_string(skip.partition) + " to " + std::to_string(skip.to);
+  return text.append(mirror.copies_acls ? " acls" : "")
+      .append(mirror.copies_users ? " users" : "")
+      .append(mirror.reverse ? " reverse" : "");
 }
 
 std::string audit_text(const catalog::ChangeMirror& change) {
@@ -162,14 +165,16 @@ class AdminAuditWriter {
   void operator()(const catalog::CopyAccess& admin_request) const {
     const auto& [mirror, removed, added] = admin_request.change;
     (*this)(catalog::ChangeAcls{removed.acls, added.acls});
-    for (const catalog::QuotaEntity& entity : removed.quotas) note("change_quota", audit_text(entity), "removed");
+    for (const catalog::QuotaEntity& entity : removed.quotas)
+      note("change_quota", audit_text(entity), "removed");
     for (const auto& [entity, values] : added.quotas) {
       catalog::ChangeQuota quota{entity};
       for (const auto& [key, value] : values) quota.changes.push_back({key, value});
       (*this)(quota);
     }
     for (const std::string& name : removed.users) note("delete_user", name);
-    for (const catalog::User& user : added.users) note("change_user", user.name, user.locked ? "copied locked" : "copied");
+    for (const catalog::User& user : added.users)
+      note("change_user", user.name, user.locked ? "copied locked" : "copied");
   }
   void operator()(const catalog::ChangeUser& admin_request) const {
     note("change_user", admin_request.name, audit_text(admin_request));

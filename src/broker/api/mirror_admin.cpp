@@ -53,7 +53,10 @@ std::vector<LedCopy> led_copies(const CoreContext& context, wire::DescribeMirror
                          .end = partition->next_offset().value(),
                          .source_epoch = mark.source_epoch,
                          .diverged = mark.diverged,
-                         .missed = mark.missed, .unconfirmed = mark.unconfirmed, .common_end = mark.common_end.value(), .complete_at_ms = mark.complete_at}});
+                         .missed = mark.missed,
+                         .unconfirmed = mark.unconfirmed,
+                         .common_end = mark.common_end.value(),
+                         .complete_at_ms = mark.complete_at}});
     }
   }
   return copies;
@@ -62,7 +65,8 @@ std::vector<LedCopy> led_copies(const CoreContext& context, wire::DescribeMirror
 // Builds a DescribeMirrors response, whose texts point into the catalog.
 class MirrorDescriber {
  public:
-  MirrorDescriber(const CoreContext& context, bool lists_promoted) : context_(context), lists_promoted_(lists_promoted) {}
+  MirrorDescriber(const CoreContext& context, bool lists_promoted)
+      : context_(context), lists_promoted_(lists_promoted) {}
 
   void add(const std::vector<LedCopy>& copies) {
     for (const LedCopy& copy : copies) partitions_[{copy.topic, copy.since}].push_back(copy.partition);
@@ -76,7 +80,8 @@ class MirrorDescriber {
     const bool is_controller = controller.leader == context_.options().node;
     return {.cluster_id = context_.options().cluster_id,
             .controller_term = is_controller ? static_cast<std::int64_t>(controller.term.value()) : -1,
-            .mirrors = mirrors_, .promoted = promoted_};
+            .mirrors = mirrors_,
+            .promoted = promoted_};
   }
 
  private:
@@ -84,15 +89,15 @@ class MirrorDescriber {
     const catalog::Topic& topic = *view.topic;
     if (topic.source.since == Index(0)) return;
     DescribedMirrors::Topic described{.name = topic.name,
-         .id = to_uuid(topic.id),
-         .source_id = to_uuid(topic.source.id),
-         .partition_count = static_cast<std::int32_t>(topic.partitions.size()),
-         .follows = topic.source.follows,
-         .compacted = view.settings.cleanup_compact,
-.delete_retention_ms = view.settings.delete_retention_ms,
-.compacts_from_ms = topic.source.compacts_from,
-         .since = static_cast<std::int64_t>(topic.source.since.value()),
-         .partitions = partitions_[{topic.id, topic.source.since}]};
+                                      .id = to_uuid(topic.id),
+                                      .source_id = to_uuid(topic.source.id),
+                                      .partition_count = static_cast<std::int32_t>(topic.partitions.size()),
+                                      .follows = topic.source.follows,
+                                      .compacted = view.settings.cleanup_compact,
+                                      .delete_retention_ms = view.settings.delete_retention_ms,
+                                      .compacts_from_ms = topic.source.compacts_from,
+                                      .since = static_cast<std::int64_t>(topic.source.since.value()),
+                                      .partitions = partitions_[{topic.id, topic.source.since}]};
     if (!described.follows && lists_promoted_) promoted_.push_back(described);
     if (!described.follows) described.partitions = {};
     topics_[topic.source.mirror].push_back(described);
@@ -102,7 +107,7 @@ class MirrorDescriber {
   }
   wire::MirrorDefinition definition_of(const catalog::Mirror& mirror) {
     auto& skips = skips_.emplace_back();
- for (const auto& skip : mirror.skips) skips.push_back({to_uuid(skip.topic), skip.partition, skip.to});
+    for (const auto& skip : mirror.skips) skips.push_back({to_uuid(skip.topic), skip.partition, skip.to});
     return {.name = mirror.name,
             .id = static_cast<std::int64_t>(mirror.id.value()),
             .source = mirror.source,
@@ -114,7 +119,11 @@ class MirrorDescriber {
             .excluded_groups = list(mirror.groups.excluded),
             .bytes_per_second = mirror.bytes_per_second,
             .delete_delay_ms = mirror.delete_delay_ms,
-            .paused = mirror.paused, .copies_acls = mirror.copies_acls, .copies_users = mirror.copies_users, .reverse = mirror.reverse, .skips = skips};
+            .paused = mirror.paused,
+            .copies_acls = mirror.copies_acls,
+            .copies_users = mirror.copies_users,
+            .reverse = mirror.reverse,
+            .skips = skips};
   }
 
   const CoreContext& context_;
@@ -159,7 +168,8 @@ void handle_describe_mirrors(Broker& broker, Request& request) {
   ask_every_core(
       broker.context().router(),
       [wanted = *asked](CoreContext& core) {
-        return wanted.include_partitions || wanted.include_promoted ? led_copies(core, wanted) : std::vector<LedCopy>();
+        return wanted.include_partitions || wanted.include_promoted ? led_copies(core, wanted)
+                                                                    : std::vector<LedCopy>();
       },
       [&broker, &request, lists_promoted = asked->include_promoted](const auto& cores) {
         MirrorDescriber describer(broker.context(), lists_promoted);

@@ -88,11 +88,12 @@ void prepare_copy(const ClusterView& cluster, const wire::CopyRecordsRequest::Pa
                  .skip_to = Offset(asked.skip_to),
                  .batches = asked.records,
                  .source_epoch = asked.source_epoch,
-.lacks_tombstones = asked.lacks_tombstones,
-.confirms = asked.confirms,
-.source_end = Offset(asked.source_end),
-.source_end_at = asked.source_end_at_ms,
-.mark_interval_ms = std::max(view->settings.delete_retention_ms / kMarksPerDeleteRetention, kMarkIntervalMsMin),
+                 .lacks_tombstones = asked.lacks_tombstones,
+                 .confirms = asked.confirms,
+                 .source_end = Offset(asked.source_end),
+                 .source_end_at = asked.source_end_at_ms,
+                 .mark_interval_ms = std::max(view->settings.delete_retention_ms / kMarksPerDeleteRetention,
+                                              kMarkIntervalMsMin),
                  .log_start = Offset(asked.log_start),
                  .delete_delay_ms = mirror->delete_delay_ms};
 }
@@ -117,9 +118,12 @@ void on_copy_committed(replica::CommitWaiter& waiter, Errc code) {
   if (code == Errc::ok) {
     const replica::MirrorMark& mark = partition->mirror_mark(item.replica->term());
     if (mark.since != item.change.since) code = Errc::stale_epoch;
-    *item.answer = {.high_watermark = partition->high_watermark().value(), .diverged = mark.diverged,
-                    .source_epoch = mark.source_epoch, .unconfirmed = mark.unconfirmed,
-                    .common_end = mark.common_end.value(), .lacks_tombstones = mark.lacks_tombstones};
+    *item.answer = {.high_watermark = partition->high_watermark().value(),
+                    .diverged = mark.diverged,
+                    .source_epoch = mark.source_epoch,
+                    .unconfirmed = mark.unconfirmed,
+                    .common_end = mark.common_end.value(),
+                    .lacks_tombstones = mark.lacks_tombstones};
   }
   if (code != Errc::ok) item.code = code_of_copy(code);
   item.call->visited();
@@ -226,8 +230,10 @@ void handle_copy_access(Broker& broker, Request& request) {
   const catalog::Mirror* const mirror = catalog.find_mirror(Index(static_cast<std::uint64_t>(asked->mirror)));
   const auto wanted = catalog::decode_access_values(asked->wanted);
   if (mirror == nullptr || !wanted)
-    return broker.request_manager().respond(request, wire::CopyAccessResponse{wire::ErrorCode::invalid_request});
-  catalog::AccessPlan plan = catalog::plan_access_copy(catalog, broker.context().options(), *mirror, *wanted, asked->may_grant);
+    return broker.request_manager().respond(request,
+                                            wire::CopyAccessResponse{wire::ErrorCode::invalid_request});
+  catalog::AccessPlan plan =
+      catalog::plan_access_copy(catalog, broker.context().options(), *mirror, *wanted, asked->may_grant);
   const auto state = request.memory.allocate<CopyAccessState>(1);
   const auto notes = request.memory.allocate<wire::String>(plan.notes.size());
   if (state.empty()) return broker.request_manager().protocol_error(request, "no memory for the request");

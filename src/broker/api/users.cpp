@@ -30,7 +30,8 @@ constexpr std::int64_t kFormerMsMax = 30LL * 24 * 3600 * 1000;
 // --- changes ----------------------------------------------------------------------------------------------
 
 bool has_private_connection(const CoreContext& context, const Request& request) {
-  return request.connection != nullptr && context.options().rules_of(request.connection->listener()).is_private;
+  return request.connection != nullptr &&
+         context.options().rules_of(request.connection->listener()).is_private;
 }
 
 // Returns the reason why the client cannot change users, or the code NONE if it can.
@@ -296,11 +297,15 @@ void handle_export_users(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::ExportUsersRequest>(request);
   if (asked == nullptr) return;
   CoreContext& context = broker.context();
-  if (!request.client().administrator || request.client().is_node() || !has_private_connection(context, request)) {
-    context.audit().note(request.client(), {.act = "export_users", .result = wire::to_string(ErrorCode::cluster_authorization_failed)});
+  if (!request.client().administrator || request.client().is_node() ||
+      !has_private_connection(context, request)) {
+    context.audit().note(
+        request.client(),
+        {.act = "export_users", .result = wire::to_string(ErrorCode::cluster_authorization_failed)});
     return broker.request_manager().respond(
-        request, wire::ExportUsersResponse{ErrorCode::cluster_authorization_failed,
-                                           "only an administrator may export users, and only over TLS or loopback"});
+        request,
+        wire::ExportUsersResponse{ErrorCode::cluster_authorization_failed,
+                                  "only an administrator may export users, and only over TLS or loopback"});
   }
   catalog::AccessValues exported;
   for (const auto& [name, user] : context.cluster().catalog().users()) {

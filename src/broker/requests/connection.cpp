@@ -303,7 +303,8 @@ bool Connection::begin_frame(ByteView& bytes) {
            load_be<std::int16_t>(prefix_.data() + wire::kSizePrefixBytes) == std::to_underlying(api);
   };
   streamed_ = is_long_request_of(wire::ApiKey::produce);
-  if (client_.is_node() && (is_long_request_of(wire::ApiKey::copy_records) || is_long_request_of(wire::ApiKey::copy_access)))
+  if (client_.is_node() &&
+      (is_long_request_of(wire::ApiKey::copy_records) || is_long_request_of(wire::ApiKey::copy_access)))
     bytes_max = wire::kCopyRecordsBytesMax;
   const auto size = wire::frame_size(ByteView(prefix_).first(wire::kSizePrefixBytes),
                                      streamed_ ? kStreamedBytesMax : bytes_max,

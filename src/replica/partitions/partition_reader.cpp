@@ -44,7 +44,8 @@ bool find_time_in_batch(TimeLookup& op, wire::BatchView batch, Offset from) {
   if (!plain) return true;
   wire::RecordIterator records(*plain, batch.record_count());
   while (const auto record = records.next()) {
-    const WallMs at = batch.log_append_time() ? batch.max_timestamp() : batch.base_timestamp() + record->timestamp_delta;
+    const WallMs at =
+        batch.log_append_time() ? batch.max_timestamp() : batch.base_timestamp() + record->timestamp_delta;
     const Offset offset(batch.base_offset() + record->offset_delta);
     if (at < op.timestamp || offset < from) continue;
     op.found = {offset, at, batch.leader_epoch()};

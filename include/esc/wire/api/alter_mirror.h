@@ -55,10 +55,10 @@ struct MirrorDefinition {
     field("bytes_per_second", self.bytes_per_second);
     field("delete_delay_ms", self.delete_delay_ms);
     field("paused", self.paused);
- field("copies_acls", self.copies_acls);
- field("copies_users", self.copies_users);
- field("reverse", self.reverse);
- field("skips", self.skips);
+    field("copies_acls", self.copies_acls);
+    field("copies_users", self.copies_users);
+    field("reverse", self.reverse);
+    field("skips", self.skips);
   }
 };
 

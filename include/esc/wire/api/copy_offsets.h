@@ -34,7 +34,7 @@ struct CopyOffsetsRequest {
     static void describe(auto& field, auto& self) {
       field("name", self.name);
       field("offsets", self.offsets);
- field("reclaims", self.reclaims);
+      field("reclaims", self.reclaims);
     }
   };
 

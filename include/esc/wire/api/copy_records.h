@@ -10,7 +10,8 @@
 
 namespace esc::wire {
 
-// CopyRecords and CopyAccess may have this size regardless of tuning.limits.request_bytes_max, so that a batch of 64 MiB fits.
+// CopyRecords and CopyAccess may have this size regardless of tuning.limits.request_bytes_max, so that a
+// batch of 64 MiB fits.
 inline constexpr std::uint32_t kCopyRecordsBytesMax = 72 * 1024 * 1024;
 
 struct CopyRecordsRequest {
@@ -45,10 +46,10 @@ struct CopyRecordsRequest {
       field("diverged", self.diverged);
       field("skip_to", self.skip_to);
       field("log_start", self.log_start);
- field("lacks_tombstones", self.lacks_tombstones);
- field("confirms", self.confirms);
- field("source_end", self.source_end);
- field("source_end_at_ms", self.source_end_at_ms);
+      field("lacks_tombstones", self.lacks_tombstones);
+      field("confirms", self.confirms);
+      field("source_end", self.source_end);
+      field("source_end_at_ms", self.source_end_at_ms);
     }
   };
 
@@ -77,10 +78,10 @@ struct CopyRecordsResponse {
       field("error_code", self.error_code);
       field("high_watermark", self.high_watermark);
       field("diverged", self.diverged);
-field("source_epoch", self.source_epoch);
-field("unconfirmed", self.unconfirmed);
-field("common_end", self.common_end);
-field("lacks_tombstones", self.lacks_tombstones);
+      field("source_epoch", self.source_epoch);
+      field("unconfirmed", self.unconfirmed);
+      field("common_end", self.common_end);
+      field("lacks_tombstones", self.lacks_tombstones);
     }
   };
 

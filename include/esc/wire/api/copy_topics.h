@@ -34,7 +34,7 @@ struct CopyTopicsRequest {
       field("source_id", self.source_id);
       field("partitions", self.partitions);
       field("settings", self.settings);
- field("reclaimed", self.reclaimed);
+      field("reclaimed", self.reclaimed);
     }
   };
 

@@ -46,9 +46,9 @@ struct DescribeMirrorsResponse {
       field("source_epoch", self.source_epoch);
       field("diverged", self.diverged);
       field("missed", self.missed);
-field("unconfirmed", self.unconfirmed);
-field("common_end", self.common_end);
-field("complete_at_ms", self.complete_at_ms);
+      field("unconfirmed", self.unconfirmed);
+      field("common_end", self.common_end);
+      field("complete_at_ms", self.complete_at_ms);
     }
   };
   struct Topic {
@@ -60,8 +60,8 @@ field("complete_at_ms", self.complete_at_ms);
     bool compacted = false;
     std::int64_t delete_retention_ms = 0;
     std::int64_t compacts_from_ms = 0;  // as in catalog::TopicSource
-    std::int64_t since = 0;         // the catalog index of the creation or the promotion
-    Array<Partition> partitions{};  // those that the responding node leads
+    std::int64_t since = 0;             // the catalog index of the creation or the promotion
+    Array<Partition> partitions{};      // those that the responding node leads
 
     static void describe(auto& field, auto& self) {
       field("name", self.name);
@@ -70,8 +70,8 @@ field("complete_at_ms", self.complete_at_ms);
       field("partition_count", self.partition_count);
       field("follows", self.follows);
       field("compacted", self.compacted);
- field("delete_retention_ms", self.delete_retention_ms);
- field("compacts_from_ms", self.compacts_from_ms);
+      field("delete_retention_ms", self.delete_retention_ms);
+      field("compacts_from_ms", self.compacts_from_ms);
       field("since", self.since);
       field("partitions", self.partitions);
     }
@@ -90,14 +90,14 @@ field("complete_at_ms", self.complete_at_ms);
   String cluster_id{};
   std::int64_t controller_term = -1;  // -1 unless the responding node is the controller
   Array<Mirror> mirrors{};            // sorted by name
-  Array<Topic> promoted{};  // on request, the promoted topics, including those of deleted mirrors
+  Array<Topic> promoted{};            // on request, the promoted topics, including those of deleted mirrors
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
     field("cluster_id", self.cluster_id);
     field("controller_term", self.controller_term);
     field("mirrors", self.mirrors);
- field("promoted", self.promoted);
+    field("promoted", self.promoted);
   }
 };
 

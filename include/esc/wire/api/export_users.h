@@ -1,5 +1,5 @@
-// ExportUsers (key 20019), version 0, is a private API with which a mirror reads the users of its source, with
-// their SCRAM credentials. It needs an administrator and a private connection, and omits administrators.
+// ExportUsers (key 20019), version 0, is a private API with which a mirror reads the users of its source,
+// with their SCRAM credentials. It needs an administrator and a private connection, and omits administrators.
 #pragma once
 
 #include "esc/wire/api.h"
@@ -15,9 +15,7 @@ struct ExportUsersRequest {
 
   Bytes known_digest{};  // the digest of an earlier response
 
-  static void describe(auto& field, auto& self) {
-    field("known_digest", self.known_digest);
-  }
+  static void describe(auto& field, auto& self) { field("known_digest", self.known_digest); }
 };
 
 struct ExportUsersResponse {
