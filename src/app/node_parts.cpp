@@ -14,6 +14,7 @@
 #include "esc/host/descriptors.h"
 #include "esc/http/site.h"
 #include "esc/mirror/thread.h"
+#include "esc/monitor/mirror_metrics.h"
 #include "esc/shard/saved_layout.h"
 #include "http_access.h"
 #include "module_options.h"
@@ -46,6 +47,16 @@ void add_certificates(const Config& config, const ListenerCertificates& certific
   for (const CertificateFiles* each : certificates.in_use())
     options.certificates.push_back(
         {.listener = each->config().listener, .credentials = &each->credentials()});
+}
+
+// The pointer is weak, because a node serves metrics for longer than its mirror thread runs.
+std::function<void(std::string&)> mirror_metrics_writer(std::weak_ptr<broker::MirrorHost> mirrors,
+                                                        const std::string& cluster_id) {
+  return [weak = std::move(mirrors), labels = obs::Labels{{"cluster", cluster_id}}](std::string& out) {
+    const auto host = weak.lock();
+    const auto report = host == nullptr ? nullptr : host->progress();
+    if (report != nullptr) monitor::write_mirror_metrics(*report, labels, out);
+  };
 }
 
 }  // namespace
@@ -90,14 +101,16 @@ std::shared_ptr<ops::History> NodeParts::open_history() {
 }
 
 Status NodeParts::start_monitoring(const NodeIdentity& identity) {
-  const auto pages = ops::node_pages(registry,
-                                     {.version = ESC_VERSION,
-                                      .commit = build_commit(),
-                                      .cluster_id = identity.cluster_id,
-                                      .node = std::to_string(config.node.id.value()),
-                                      .data_directory = config.data_dir,
-                                      .log_directory = config.wal_dir},
-                                     [this] { return state.load(std::memory_order_relaxed); });
+  const auto pages =
+      ops::node_pages(registry,
+                      {.version = ESC_VERSION,
+                       .commit = build_commit(),
+                       .cluster_id = identity.cluster_id,
+                       .node = std::to_string(config.node.id.value()),
+                       .data_directory = config.data_dir,
+                       .log_directory = config.wal_dir,
+                       .write_more_metrics = mirror_metrics_writer(mirrors, identity.cluster_id)},
+                      [this] { return state.load(std::memory_order_relaxed); });
   recorder.emplace(flight::RecorderOptions{.node = config.node.id,
                                            .cores = static_cast<std::uint32_t>(plan.cores.size()),
                                            .directory = config.data_dir + "/flight",
@@ -282,8 +295,8 @@ Status NodeParts::open() {
   report_open_addresses(identity);
   if (Status status = read_certificates(identity); !status) return status;
   if (Status status = start_issuers(identity); !status) return status;
-  if (Status status = start_monitoring(identity); !status) return status;
   start_mirrors();
+  if (Status status = start_monitoring(identity); !status) return status;
   return create_cores(identity);
 }
 

@@ -71,7 +71,7 @@ struct NodeParts {
   std::atomic<ops::NodeState> state{ops::NodeState::starting};
   std::optional<flight::Recorder> recorder;     // set by open()
   std::optional<NodeInspector> inspector;       // set by open()
-  std::unique_ptr<broker::MirrorHost> mirrors;  // set by open()
+  std::shared_ptr<broker::MirrorHost> mirrors;  // set by open()
   io::Ports ports;                              // the ports of the datagram path
   std::vector<std::unique_ptr<io::KernelLoop>> loops;
   std::unique_ptr<shard::Node> node;                   // set by open()

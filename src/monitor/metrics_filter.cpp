@@ -40,7 +40,8 @@ bool is_sample_visible(std::string_view line, const Permissions& permissions) {
   // partitions, consumer groups, users and ACLs.
   const std::string_view subject = name == "esc_limit_used" ? std::string_view(labels["limit"]) : name;
   if (subject.contains("transaction")) return permissions.describes_all(ResourceType::transactional_id);
-  if (subject.contains("consumer_group_") || subject.starts_with("esc_offset"))
+  if (subject.contains("consumer_group_") || subject.starts_with("esc_offset") ||
+      subject.starts_with("esc_mirror_"))
     return permissions.sees_total_lag();
   if (subject == "quotas" || subject == "settings")
     return permissions.allows(auth::Operation::describe_configs, ResourceType::cluster, auth::kClusterName);

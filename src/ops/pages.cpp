@@ -44,6 +44,7 @@ class NodeMetrics {
     show(info_.log_directory, disks.log);
     std::string text;
     registry_.write_prometheus(text);
+    if (info_.write_more_metrics) info_.write_more_metrics(text);
     write_process_metrics(text);
     return text;
   }

@@ -34,6 +34,8 @@ struct NodeInfo {
   std::string node{};  // the node id
   std::string data_directory{};
   std::string log_directory{};
+  // Appends metrics that are not in the registry, because their series come and go. It is optional.
+  std::function<void(std::string&)> write_more_metrics{};
 };
 
 // Returns these pages:

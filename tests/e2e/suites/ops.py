@@ -12,6 +12,7 @@ from pathlib import Path
 from harness.cases import Skip, check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster
 from harness.exposition import Exposition
+from harness.mirrors import Mirror, Site
 from harness.patience import Patience
 from harness.protocol import RawClient
 from harness.records import batch_of
@@ -118,8 +119,22 @@ def every_metric_is_documented_and_every_documented_one_is_served(context):
     check_equal(total(pages, "esc_dedup_misses_total"), sum(stored), "dedup misses")
     check(total(pages, "esc_produce_latency_seconds_count") >= total(pages, "esc_produced_batches_total") / PARTITIONS,
           "latency count")
-    check_pages(cluster, pages, began)
+    check_pages(cluster, pages_with_a_mirror(context, cluster, ports), began)
     cluster.stop_all()
+
+
+def pages_with_a_mirror(context, cluster, ports):
+    """The metrics of mirrors exist only while the cluster has one."""
+    source = Site(context, "source").start()
+    source.create_topic("copied", 1)
+    Mirror(source, cluster).create("--topic", "copied", "--group", "copied")
+
+    def complete():
+        pages = [scrape(port) for port in ports]
+        names = ("esc_mirror_partitions", "esc_mirror_source_reachable", "esc_mirror_last_round_seconds")
+        return pages if all(total(pages, name) for name in names) else None
+
+    return eventually(complete, 60, 0.2, "the mirror has finished a round")
 
 
 def check_pages(cluster, pages, began):
