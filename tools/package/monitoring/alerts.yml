@@ -1,6 +1,6 @@
 # Alerting rules for Prometheus (rule_files). See "Alerts" in docs/reference/metrics.md for how to respond to each.
 # One Prometheus server can monitor several clusters. The labels of an alert identify the cluster.
-# Adjust the thresholds for produce latency, consumer lag and open transactions to your workload.
+# Adjust the thresholds for produce latency, consumer lag, mirror lag and open transactions to your workload.
 groups:
   - name: escd
     rules:
@@ -111,6 +111,45 @@ groups:
         expr: max by (job, cluster) (esc_transaction_oldest_open_seconds) > 300
         labels: {severity: warning}
         annotations: {summary: "A transaction in {{ $labels.cluster }} has been open for over 5 minutes and blocks read_committed consumers"}
+      - alert: EscdMirrorBehind
+        expr: max by (job, cluster, mirror) (esc_mirror_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Mirror {{ $labels.mirror }} of {{ $labels.cluster }} is over 5 minutes behind its source; run esctl mirror status"}
+      - alert: EscdMirrorStopped
+        expr: sum by (job, cluster, mirror) (esc_mirror_stopped_partitions) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "Mirror {{ $labels.mirror }} of {{ $labels.cluster }} has stopped copying {{ $value }} partitions; esctl mirror status shows the remedy"}
+      - alert: EscdMirrorSourceUnreachable
+        expr: esc_mirror_source_reachable == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot reach the source of mirror {{ $labels.mirror }}; check the source, the network and the credentials"}
+      - alert: EscdMirrorRoundOld
+        expr: time() - max by (job, cluster, mirror) (esc_mirror_last_round_seconds) > 300
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Mirror {{ $labels.mirror }} of {{ $labels.cluster }} has not finished a round for at least 10 minutes, so its committed offsets are old; run esctl mirror status"}
+      - alert: EscdMirrorNotCopied
+        expr: max by (job, cluster, mirror) (esc_mirror_not_copied) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Mirror {{ $labels.mirror }} of {{ $labels.cluster }} cannot copy {{ $value }} topics or consumer groups; esctl mirror status shows the remedy"}
+      - alert: EscdMirrorSecurityNotCopied
+        expr: max by (job, cluster, mirror) (esc_mirror_security_problems) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Mirror {{ $labels.mirror }} of {{ $labels.cluster }} cannot copy some ACLs, quotas or users; esctl mirror status lists them"}
+      - alert: EscdMirrorSourceWritten
+        expr: max by (job, cluster, mirror) (esc_mirror_written_topics) > 0
+        labels: {severity: critical}
+        annotations: {summary: "The source of mirror {{ $labels.mirror }} of {{ $labels.cluster }} has new records in {{ $value }} promoted topics; move the applications that still write there"}
+      - alert: EscdMirrorMissedOffsets
+        expr: sum by (job, cluster, mirror) (esc_mirror_missed_offsets) > (sum by (job, cluster, mirror) (esc_mirror_missed_offsets offset 1h) or 0 * sum by (job, cluster, mirror) (esc_mirror_missed_offsets))
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The source of mirror {{ $labels.mirror }} of {{ $labels.cluster }} has deleted records before they were copied; raise its retention"}
       - alert: EscdDedupWindowTooSmall
         expr: increase(esc_dedup_evicted_ids_total[1h]) > 0
         labels: {severity: warning}
