@@ -106,6 +106,10 @@ Task<HandlerResult> api_node(Call& call);
 Task<HandlerResult> api_slow_requests(Call& call);
 Task<HandlerResult> api_latency_budgets(Call& call);
 
+// api_mirrors.cpp
+Task<HandlerResult> api_mirrors(Call& call);
+Task<HandlerResult> api_mirror(Call& call);
+
 // api_quotas.cpp
 Task<HandlerResult> api_quotas(Call& call);
 Task<HandlerResult> api_replace_quotas(Call& call);

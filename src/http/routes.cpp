@@ -49,6 +49,8 @@ constexpr Route kRoutes[] = {
     {"GET",    "/api/history",                                                             reads,   api_history},
     {"GET",    "/api/slow-requests",                                                       reads,   api_slow_requests},
     {"GET",    "/api/latency-budgets",                                                     reads,   api_latency_budgets},
+    {"GET",    "/api/mirrors",                                                             reads,   api_mirrors},
+    {"GET",    "/api/mirrors/*",                                                           reads,   api_mirror},
     {"GET",    "/api/topics/*/events",                                                     reads,   api_topic_events},
     {"POST",   "/api/topics/*/events",                                                     reads,   api_topic_events},
     {"GET",    "/api/topics/*/transactions",                                               reads,   api_topic_transactions},

@@ -72,7 +72,8 @@ def rest_v3_has_all_acls_of_kafka(context: Context) -> None:
 # The value of a * in a route, by the part before it. Each walk replaces $topic, $group and $user.
 STARS = {"topics": "$topic", "offsets": "$topic", "lags": "$topic", "assignments": "$topic", "groups": "$group", "consumer-groups": "$group",
          "consumers": "$group", "users": "$user", "instances": "one", "partitions": "0", "brokers": "1", "replicas": "1", "assets": "none.js",
-         "configs": "retention.ms", "broker-configs": "log.retention.ms", "sso": "none", "login": "none", "nodes": "1"}
+         "configs": "retention.ms", "broker-configs": "log.retention.ms", "sso": "none", "login": "none", "nodes": "1",
+         "mirrors": "none"}
 PARTITION = {"topic": "$topic", "partition": 0}
 NEW_ACL = acl("$user", "READ", "TOPIC", "$topic")
 # The queries and bodies of routes, by a pattern for "METHOD path".
