@@ -277,7 +277,8 @@ def missing_permissions_are_explained(context: Context) -> None:
         ui.click("Abort transaction")
         ui.submit_button.click()
         ui.see("requires the Alter permission on the cluster")
-        for route, what in ((["topics", "orders", "settings"], "the settings"), (["access"], "users"), (["quotas"], "quotas")):
+        for route, what in ((["topics", "orders", "settings"], "the settings"), (["access"], "users"), (["mirrors"], "mirrors"),
+                            (["quotas"], "quotas")):
             ui.go(*route)
             ui.see(f"You are not allowed to view {what}")
         check_equal(opened.get_by_role("main").get_by_role("button").all_inner_texts(), ["Try again"], "the buttons")

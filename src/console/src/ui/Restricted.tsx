@@ -10,14 +10,14 @@ import { Empty, Loaded } from './States'
 const POLL_MS = 10_000
 const NEVER_MS = 2 ** 31 - 1
 
-export function useRestricted<T>(path: string): Polled<T> {
+export function useRestricted<T>(path: string, intervalMs = POLL_MS): Polled<T> {
   const resource = usePolled<T>(path, NEVER_MS)
   const { at, error, denied, reload } = resource
   useEffect(() => {
     if (error ? denied : at === 0) return
-    const timer = window.setInterval(reload, POLL_MS)
+    const timer = window.setInterval(reload, intervalMs)
     return () => window.clearInterval(timer)
-  }, [at, error, denied, reload])
+  }, [at, error, denied, reload, intervalMs])
   return resource
 }
 
