@@ -1,0 +1,81 @@
+"""A mirror authenticates to an escd source with OAUTHBEARER over TLS, and continues when its tokens expire or are replaced."""
+
+import json
+import time
+
+from harness.cases import Context, check, check_equal, eventually, test
+from harness.mirrors import Mirror, Site, offsets_of
+from harness.server import free_ports
+from suites.certificate_formats import make_authority
+from suites.mirror import write
+from suites.more_groups import restart
+from suites.tokens import AUDIENCE, ISSUER, Key, serve
+
+URL = "sasl.oauthbearer.token.endpoint.url="
+SHORT, EXPIRED = 2, -600  # token lifetimes in seconds; the source accepts a token for 30 seconds after it expires
+
+
+def start_source(context: Context, key: Key) -> tuple[Site, str]:
+    """Returns the source, and the address of its listener that requires TLS and a token."""
+    make_authority(context)
+    (context.dir / "keys.json").write_text(json.dumps({"keys": [key.jwk()]}))
+    address = f"127.0.0.1:{free_ports(1)[0]}"
+    listener = (f"{{ name = 'tokens', listen = '{address}', advertise = {{ 1 = '{address}' }}, tls = true, require_authentication = true, "
+                "mechanisms = ['OAUTHBEARER'] }")
+    more = (f"[kafka]\nlisteners = [{listener}]\n[tls]\ncertificate_file = '{context.dir}/leaf.chain'\nkey_file = '{context.dir}/leaf.key'\n"
+            f"[oauth]\nissuer = '{ISSUER}'\naudience = '{AUDIENCE}'\njwks_file = '{context.dir}/keys.json'\n")
+    return Site(context, "source", more=more).start(), address
+
+
+@test(timeout=240)
+def a_mirror_renews_its_token_and_recovers_from_an_expired_one(context: Context) -> None:
+    key, token_file = Key(context.dir, "signing"), context.dir / "token"
+    source, address = start_source(context, key)
+    target = Site(context, "target").start()
+    source.create_topic("orders", 1)
+    mirror = Mirror(source, target)
+    tokens: list[str] = []
+    login = ("security.protocol=SASL_SSL", f"ssl.ca.location={context.dir}/root.pem", "sasl.mechanism=OAUTHBEARER")
+
+    def new_token(seconds: int) -> str:
+        token = key.token("mirror", seconds)
+        tokens.append(token)
+        return token
+
+    def replace_token_file(seconds: int) -> None:
+        token_file.with_suffix(".new").write_text(new_token(seconds))
+        token_file.with_suffix(".new").replace(token_file)
+
+    def copy(label: str) -> None:
+        write(source, "orders", label)
+        mirror.check_copy("orders")
+
+    replace_token_file(600)
+    target.write_credentials("clear", source.bootstrap, "security.protocol=SASL_PLAINTEXT", login[2], f"{URL}file:{token_file}")
+    mirror.fails("without encryption", "create", "--from", source.bootstrap, "--credentials", "clear", "--open")
+    target.write_credentials("oauth", address, *login, f"{URL}file:{token_file}")
+    mirror.create("--credentials", "oauth", address=address)
+    copy("with a token from a file")
+
+    # The restart ends the sessions of the long-lived token. From here on, only the expiration of a token ends a session.
+    issuer = serve(context, lambda _: {"access_token": new_token(SHORT)},
+                   {"certificate": f"{context.dir}/leaf.chain", "key": f"{context.dir}/leaf.key"})
+    target.write_credentials("oauth", address, *login, f"{URL}https://127.0.0.1:{issuer.server_port}/token", "sasl.oauthbearer.method=oidc",
+                             "sasl.oauthbearer.client.id=mirror", "sasl.oauthbearer.client.secret=the-client-secret",
+                             f"https.ca.location={context.dir}/root.pem")
+    restart(source[1])
+    copy("with a token from the issuer")
+    issued, all_expired_at = len(tokens), time.time() + SHORT
+    eventually(lambda: time.time() > all_expired_at and len(tokens) > issued, what="the mirror requests a new token")
+    copy("with a renewed token")
+
+    replace_token_file(EXPIRED)
+    target.write_credentials("oauth", address, *login, f"{URL}file:{token_file}")
+    mirror.await_source_error("authentication failed.*invalid_token")
+    check(source[1].wait_log("login_failed .*the token has expired"), f"the source does not log the cause: {source[1].log_tail()}")
+    shown = mirror.run("status").stdout + target[1].log(False) + source[1].log(False)
+    check(not any(secret in shown for secret in (*tokens, "the-client-secret")), "the status or a server log shows a token or the client secret")
+    replace_token_file(600)
+    copy("with a replaced token")
+    check_equal(offsets_of(target, "orders"), [40], "the end of the copy")
+    mirror.await_report(lambda status: not status["source_errors"], "the status has no source error")
