@@ -34,7 +34,8 @@ public class Count {
         "bootstrap.servers", arguments[0], "state.dir", arguments[1], "application.id", "count",
         "processing.guarantee", "exactly_once_v2", "statestore.cache.max.bytes", 0,
         "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class));
-    if (closes) settings.put("repartition.purge.interval.ms", 1000);
+    // A transaction that times out makes Streams discard its local state, and the default timeout is only 10 seconds.
+    if (closes) settings.putAll(Map.of("repartition.purge.interval.ms", 1000, "producer.transaction.timeout.ms", 120_000));
     else settings.put("main.consumer.group.instance.id", "count");
     var streams = new KafkaStreams(builder.build(), new StreamsConfig(settings));
     streams.setGlobalStateRestoreListener(new RestorePrinter());

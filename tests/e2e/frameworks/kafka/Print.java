@@ -17,7 +17,9 @@ public class Print {
     try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(List.of("input"));
       while (!stopped) {
-        for (var record : consumer.poll(Duration.ofMillis(100))) System.out.println(record.partition() + " " + record.offset() + " " + record.value());
+        for (var record : consumer.poll(Duration.ofMillis(100))) {
+          System.out.println(record.partition() + " " + record.offset() + " " + record.value());
+        }
       }
     }
   }
