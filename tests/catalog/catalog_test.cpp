@@ -459,14 +459,35 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
        CatalogBytes()(1, 17)(4, 1)(4, 3)(4, 1)(4, 9)(4, 4)(4, 2)},
       {command::FinishSplit{RaftGroupId(3)}, CatalogBytes()(1, 18)(4, 3)},
       {command::SetDraining{{NodeId(6)}}, CatalogBytes()(1, 19)(4, 1)(4, 6)},
-      {command::SetMirror{{"m", Index(3), "h:1", "f", "c", {{"t"}, {"u"}}, {{"g"}, {}}, 5, 6, true}},
+      {command::SetMirror{{"m",
+                           Index(3),
+                           "h:1",
+                           "f",
+                           "c",
+                           {{"t"}, {"u"}},
+                           {{"g"}, {}},
+                           5,
+                           6,
+                           true,
+                           false,
+                           true,
+                           false,
+                           {{topic_id(4), 7, 8}}}},
        CatalogBytes()(1, 20)("m")(8, 3)("h:1")("f")("c")(4, 1)("t")(4, 1)("u")(4, 1)("g")(4, 0)(8, 5)(8, 6)(
-           1, 1)},
+           1, 1)(1, 0)(1, 1)(1, 0)(4, 1)
+           .id(4)(4, 7)(8, 8)},
       {command::DeleteMirror{"m"}, CatalogBytes()(1, 21)("m")},
       {command::CreateCopy{{.id = topic_id(1), .name = "t", .source = {Index(3), topic_id(2)}}},
        CatalogBytes()(1, 22).id(1)("t")(4, 0)(4, 0)(8, 3).id(2)},
       {command::Promote{"m", {{"t"}, {"g"}, 9, true}},
-       CatalogBytes()(1, 23)("m")(4, 1)("t")(4, 1)("g")(8, 9)(1, 1)}};
+       CatalogBytes()(1, 23)("m")(4, 1)("t")(4, 1)("g")(8, 9)(1, 1)},
+      {command::UpdateCopy{
+           topic_id(1), {{"k", "v"}}, {.mirror = Index(3), .id = topic_id(2), .compacts_from = 9}},
+       CatalogBytes()(1, 24).id(1)(4, 1)("k")("v")(8, 3).id(2)(8, 9)},
+      {command::CopyAccess{
+           Index(3), {.users = {"a"}}, {.users = {{{.name = "b", .locked = true, .groups = {"g"}}}}}},
+       CatalogBytes()(1, 25)(8, 3)(4, 0)(4, 0)(4, 1)("a")(4, 0)(4, 0)(4, 1)("b")(1, 0)(1, 1)(4, 0)(4, 0)(
+           1, 0)(4, 1)("g")}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   check_formats(commands);
 }

@@ -13,7 +13,7 @@ namespace {
 using Operation = catalog::ConfigChange::Operation;
 
 // The number of admin request layouts added since feature level 3.
-constexpr std::size_t kOwnLayouts = 9;
+constexpr std::size_t kOwnLayouts = 10;
 
 // The layout that released nodes read and write: docs/formats/peer.md.
 struct Layout {
@@ -201,8 +201,11 @@ TEST(OrderCodec, the_requests_of_mirrors_keep_every_field) {
       .open = true,
       .promotion = {{"a"}, {"g"}, 7, true},
       .topic = {std::byte{8}}};
-  const catalog::CopyTopic copy{"m", "t", {std::byte{9}}, 4, {{"retention.ms", "1"}}};
-  for (const auto& [asked, kind] : {std::pair<catalog::CatalogRequest::Asked, int>(change, 16), {copy, 17}}) {
+  const catalog::CopyTopic copy{"m", "t", {std::byte{9}}, 4, {{"retention.ms", "1"}}, {std::byte{7}}};
+  const catalog::CopyAccess access{
+      {Index(3), {.users = {"a"}}, {.users = {{{.name = "b", .groups = {"g"}}}}}}};
+  for (const auto& [asked, kind] :
+       {std::pair<catalog::CatalogRequest::Asked, int>(change, 16), {copy, 17}, {access, 18}}) {
     std::vector<std::byte> sent;
     ByteWriter into(sent);
     encode(asked, into);

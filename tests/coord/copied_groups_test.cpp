@@ -7,7 +7,6 @@ namespace {
 
 class CopiedGroups : public testing::Test {
  protected:
-  static constexpr std::uint64_t kMirror = 7;
   static constexpr std::int64_t kRetentionMs = 604'800'000;
 
   struct MirrorTopics final : Topics {
@@ -20,7 +19,7 @@ class CopiedGroups : public testing::Test {
     changes.reserve(offsets.size());
     for (const auto& [partition, offset] : offsets)
       changes.push_back({.topic = "t", .partition = partition, .offset = offset});
-    world_.at_now().copy_offsets(++world_.token, "g", {kMirror, round}, changes);
+    world_.at_now().copy_offsets(++world_.token, "g", {mirror_, round}, reclaims_, changes);
     world_.pump();
     return world_.token;
   }
@@ -32,6 +31,8 @@ class CopiedGroups : public testing::Test {
     world_.pass(2 * Options().expire_interval);
   }
 
+  std::uint64_t mirror_ = 7;
+  bool reclaims_ = false;
   MirrorTopics topics_;
   World world_{{.initial_rebalance_delay = 0}, topics_};
 };
@@ -48,6 +49,34 @@ TEST_F(CopiedGroups, reject_clients_until_the_promotion_and_rounds_after_a_clien
   topics_.follows = true;  // the next coordinator has an older catalog
   EXPECT_EQ(copy(2, {{0, 1}}), ErrorCode::duplicate_resource);
   EXPECT_EQ(world_.code(world_.commit("g", -1, "", {{0, 7}})), ErrorCode::none);
+}
+
+TEST_F(CopiedGroups, a_reverse_mirror_reclaims_a_group_once) {
+  ASSERT_EQ(world_.code(world_.commit("g", -1, "", {{0, 1}})), ErrorCode::none);
+  EXPECT_EQ(copy(1, {{0, 5}}), ErrorCode::duplicate_resource);
+  reclaims_ = true;
+  ASSERT_EQ(copy(1, {{0, 5}}), ErrorCode::none);
+  EXPECT_EQ(world_.code(world_.commit("g", -1, "", {{0, 6}})), ErrorCode::policy_violation);
+  ++mirror_;
+  EXPECT_EQ(copy(1, {{0, 9}}), ErrorCode::duplicate_resource) << "the group follows the first mirror";
+  --mirror_;
+  topics_.follows = false;
+  ASSERT_EQ(world_.code(world_.commit("g", -1, "", {{0, 6}})), ErrorCode::none);
+  StateRecords records;
+  records.set_budget(kMiB);
+  world_.coordinator.begin_saving(records, true);
+  ASSERT_TRUE(world_.coordinator.save_some());
+  ASSERT_TRUE(world_.coordinator.load(newest_values(records.bytes())).has_value());
+  EXPECT_EQ(copy(2, {{0, 5}}), ErrorCode::duplicate_resource) << "a late round after the promotion";
+  ++mirror_;
+  EXPECT_EQ(copy(1, {{0, 9}}), ErrorCode::none);
+  EXPECT_EQ(world_.offset("g", 0), 9);
+}
+
+TEST_F(CopiedGroups, a_group_with_a_member_is_not_reclaimed) {
+  (void)world_.join("g");
+  reclaims_ = true;
+  EXPECT_EQ(copy(1, {{0, 5}}), ErrorCode::duplicate_resource);
 }
 
 TEST_F(CopiedGroups, a_round_behind_an_uncommitted_change_of_a_client_has_no_effect) {

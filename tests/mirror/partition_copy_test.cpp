@@ -55,6 +55,22 @@ TEST_F(CopiedPartition, the_lag_of_a_busy_partition_counts_from_the_last_end_tha
   EXPECT_EQ(partition_.lag_ms(), 150);
 }
 
+TEST_F(CopiedPartition, tombstones_are_safe_while_the_copy_was_complete_within_their_retention) {
+  partition_.load({.complete_at_ms = 1}, 5000);
+  *confirmed_at_ = ms_ += 60'000;
+  partition_.saw_source_end(20, ms_ += 5000);
+  EXPECT_FALSE(partition_.may_miss_tombstones());
+  ++ms_;
+  EXPECT_TRUE(partition_.may_miss_tombstones());
+  partition_.load({.complete_at_ms = 1});
+  EXPECT_FALSE(partition_.may_miss_tombstones()) << "the topic is not compacted";
+  for (const WallMs age : {5000, 5001}) {
+    PartitionCopy on_new_leader(context_, std::make_shared<CopiedTopic>(), 0);
+    on_new_leader.load({.end = 10, .complete_at_ms = ms_ - age}, 5000);
+    EXPECT_EQ(on_new_leader.may_miss_tombstones(), age > 5000);
+  }
+}
+
 TEST_F(CopiedPartition, only_uninterrupted_doubt_stops_it) {
   EXPECT_FALSE(partition_.doubt("lost"));
   EXPECT_EQ(partition_.lasting_problem(), "");

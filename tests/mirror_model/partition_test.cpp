@@ -40,6 +40,7 @@ struct Copy {
     end_not_compared,
     previous_epoch_not_compared,
     fail_back_ignores_end,
+    copy_precedes_confirmation,
     retention_ignores_mark,
     retention_ignores_catalog,
     epoch_follows_batch,
@@ -65,6 +66,7 @@ struct Copy {
     Position at{};
     u8 writable = 0;
     bool stopped = false;
+    bool unconfirmed = false;  // a reverse mirror has not compared the ends yet
     u8 records[5] = {};
 
     void append(u8 record) { records[at.end++] = record; }
@@ -191,14 +193,18 @@ struct Copy {
     return *this;
   }
 
-  [[nodiscard]] bool accepts(const Position& expected) const {
+  [[nodiscard]] bool accepts(const Request& request) const {
+    const Position& expected = request.expected;
     const Position& at = last().at;
     bool same_mark = at.index == expected.index;
     if (bug == Bug::copy_ignores_mark) same_mark = views[0] == expected.index;
     if (bug == Bug::copy_reads_committed_mark) same_mark = logs[0].at.index == expected.index;
     if (bug == Bug::index_not_compared) same_mark = at.index != promoted;
-    return same_mark && !last().stopped && (at.end == expected.end || bug == Bug::end_not_compared) &&
-           (at.epoch == expected.epoch || bug == Bug::previous_epoch_not_compared);
+    if (last().stopped || (last().unconfirmed && bug != Bug::copy_precedes_confirmation)) return false;
+    // An earlier attempt may have committed the mark with the new epoch, but not the batch.
+    return same_mark && (at.end == expected.end || bug == Bug::end_not_compared) &&
+           (at.epoch == expected.epoch || at.epoch == epoch_of(request.record) ||
+            bug == Bug::previous_epoch_not_compared);
   }
 
   // The leader appends the mark and the batch in one step, but an election may keep only the first entry.
@@ -206,7 +212,7 @@ struct Copy {
     const u8 epoch = epoch_of(request.record);
     const bool new_epoch = epoch != last().at.epoch;
     if (!has_room(new_epoch ? 2 : 1)) return;
-    if (!accepts(request.expected)) {
+    if (!accepts(request)) {
       if (new_epoch && bug == Bug::rejected_batch_sets_epoch) add_entry().at.epoch = epoch;
       return;
     }
@@ -223,8 +229,11 @@ struct Copy {
       Log& n = steps.add("the leader writes catalog index {} into the mark", view).add_entry();
       n.at.index = view;
       n.writable = view == promoted ? small(log.at.end + gap) : 0;
-      if (view == failed_back && log.has_local_records() && bug != Bug::fail_back_ignores_end)
-        n.stopped = true;
+      n.unconfirmed = view == failed_back && log.at.end > 0;
+    }
+    if (log.unconfirmed && !log.stopped) {
+      Log& n = steps.add("the leader compares its end with that of the source's promotion").add_entry();
+      n.unconfirmed = n.stopped = log.has_local_records() && bug != Bug::fail_back_ignores_end;
     }
     const bool in_gap = log.at.end < log.writable;
     if (in_gap) steps.add("the leader appends the filler").add_entry().append(kFiller);
@@ -292,6 +301,7 @@ TEST(MirrorPartitionModel, each_injected_bug_causes_its_violation) {
   expect(kHealthySource, client_ignores_catalog, Copy::kEarlyClient);
   expect(kHealthySource, index_not_compared, Copy::kWrongMark);
   expect(kHealthySource, fail_back_ignores_end, Copy::kCopyAfterClient);
+  expect(kHealthySource, copy_precedes_confirmation, Copy::kCopyAfterClient);
   expect(kHealthySource, retention_ignores_catalog, Copy::kEarlyRetention);
   expect(kSourceFaults, end_not_compared, Copy::kDifferent);
   expect(kSourceFaults, previous_epoch_not_compared, Copy::kDiverged);

@@ -31,7 +31,8 @@ struct Rounds {
     Phase phase = idle;
     u8 rounds = 0;  // the number of finished rounds
     u8 offset = 0;
-    u8 watermark = 0;  // of Y
+    u8 watermark = 0;              // of Y
+    bool skips_unchanged = false;  // the previous round has got its response
   };
   struct Request {
     u8 number = 0;  // kRounds times the controller's term, plus the round, which counts from 1
@@ -101,7 +102,7 @@ struct Rounds {
 
   void controller_steps(Steps<Rounds>& steps, int term) const {
     const Controller& controller = controllers[term];
-    if (controller.rounds + term == kRounds) return;  // the new controller runs one round
+    if (controller.rounds == kRounds) return;
     if (controller.phase != waiting) {
       const bool reads_offset = (controller.phase == idle) != (bug == Bug::watermark_read_first);
       Controller& n =
@@ -116,19 +117,21 @@ struct Rounds {
       const Request request{
           small(term * kRounds + controller.rounds + 1),
           bug == Bug::offset_not_capped ? controller.offset : std::min(controller.offset, x_copied)};
-      steps.add("controller {} stores offset {}", term, request.offset).finish_round(term).store(request);
+      steps.add("controller {} stores offset {}", term, request.offset)
+          .finish_round(term, true)
+          .store(request, controller.skips_unchanged);
       steps.add("controller {} sends offset {}, which is delayed", term, request.offset)
-          .finish_round(term)
+          .finish_round(term, false)
           .delayed = request;
     }
   }
 
-  Rounds& finish_round(int term) {
-    controllers[term] = {.rounds = small(controllers[term].rounds + 1)};
+  Rounds& finish_round(int term, bool has_response) {
+    controllers[term] = {.rounds = small(controllers[term].rounds + 1), .skips_unchanged = has_response};
     return *this;
   }
 
-  void store(Request request) {
+  void store(Request request, bool skips_unchanged = false) {
     const u8 number =
         bug == Bug::number_without_term ? small((request.number - 1) % kRounds + 1) : request.number;
     if (!has_mirror_id || (views[0] && bug != Bug::round_ignores_catalog)) return;
@@ -137,7 +140,7 @@ struct Rounds {
     if (client_committed) error = Error::client_overwritten;
     if (views[0]) error = Error::late_round;
     newest_round = std::max(newest_round, request.number);
-    if (request.offset == offset && bug == Bug::unchanged_offset_not_stored) return;
+    if (request.offset == offset && (skips_unchanged || bug == Bug::unchanged_offset_not_stored)) return;
     offset = request.offset;
     stored_number = number;
   }

@@ -41,7 +41,7 @@ class MirroredPartition : public ::testing::Test {
       EXPECT_TRUE(builder.append(1, {}, wire::NullableBytes(ByteView(value))));
       std::ranges::copy(builder.finish(), std::back_inserter(batches));
     }
-    return change({.since = kFollowing.since,
+    return change({.since = since,
                    .end = Offset(end),
                    .previous_epoch = previous_epoch,
                    .batches = batches,
@@ -54,6 +54,19 @@ class MirroredPartition : public ::testing::Test {
     settle();
     return partition().log_start_offset();
   }
+  // Promotes a copy of two records without a gap, and lets a reverse mirror reclaim it.
+  void reclaim() {
+    ASSERT_EQ(copy(0, -1, 3, 2), Errc::ok);
+    ASSERT_TRUE(group().propose_mirror_state(kLogged, {Index(11), false}).has_value());
+    EXPECT_EQ(mark().common_end, Offset(2));
+    since = Index(12);
+    ASSERT_TRUE(group().propose_mirror_state(kLogged, {since, true}).has_value());
+    settle();
+    restart_all();
+  }
+  Errc confirm(std::int64_t source_end) {
+    return change({.since = since, .end = Offset(2), .confirms = true, .source_end = Offset(source_end)});
+  }
   void restart_all() {
     for (const auto& node : world.nodes) node->crash();
     world.boot_all();
@@ -61,6 +74,7 @@ class MirroredPartition : public ::testing::Test {
   }
 
   ClusterWorld world{3, 7};
+  Index since = kFollowing.since;
 };
 
 TEST_F(MirroredPartition, an_append_needs_the_end_and_the_epoch_of_the_copy) {
@@ -149,6 +163,45 @@ TEST_F(MirroredPartition, each_log_start_offset_waits_for_its_own_delay) {
   ASSERT_EQ(copy(10, 3, 3), Errc::ok);
   world.run_for(2 * kSecond);
   EXPECT_EQ(log_start_after(99, kDelayMs), Offset(10)) << "the end of the copy when the offset was seen";
+}
+
+TEST_F(MirroredPartition, a_reclaimed_partition_continues_after_the_comparison_of_the_ends) {
+  ASSERT_NO_FATAL_FAILURE(reclaim());
+  EXPECT_EQ(copy(2, -1, 1), Errc::out_of_order);
+  EXPECT_EQ(change({.since = since, .log_start = Offset(2)}), Errc::ok);
+  ASSERT_EQ(confirm(2), Errc::ok);
+  EXPECT_EQ(confirm(1), Errc::out_of_order) << "a late request";
+  ASSERT_EQ(change({.since = since, .end = Offset(2), .skip_to = Offset(5)}), Errc::ok);
+  EXPECT_EQ(copy(5, -1, 1), Errc::ok);
+  settle();
+  EXPECT_EQ(partition().log_start_offset(), Offset(0)) << "the earlier records wait for the delay";
+}
+
+TEST_F(MirroredPartition, a_reclaimed_partition_with_another_end_stops_and_has_no_way_back) {
+  ASSERT_NO_FATAL_FAILURE(reclaim());
+  ASSERT_EQ(confirm(1), Errc::ok);
+  EXPECT_TRUE(mark().diverged);
+  EXPECT_EQ(confirm(2), Errc::out_of_order);
+  EXPECT_EQ(copy(2, -1, 1), Errc::out_of_order);
+  ASSERT_TRUE(group().propose_mirror_state(kLogged, kPromoted).has_value());
+  EXPECT_EQ(mark().common_end, Offset(-1));
+}
+
+TEST_F(MirroredPartition, the_mark_takes_the_time_of_an_end_that_the_copy_has_reached) {
+  ASSERT_EQ(copy(0, -1, 3, 2), Errc::ok);
+  settle();
+  const WallMs began = mark().complete_at;
+  const auto marked_after = [&](std::int64_t end, WallMs ms) {
+    EXPECT_EQ(change({.since = since,
+                      .source_end = Offset(end),
+                      .source_end_at = began + ms,
+                      .mark_interval_ms = 100}),
+              Errc::ok);
+    return mark().complete_at - began;
+  };
+  EXPECT_EQ(marked_after(3, 500), 0);
+  EXPECT_EQ(marked_after(2, 99), 0);
+  EXPECT_EQ(marked_after(2, 500), 500);
 }
 
 TEST_F(MirroredPartition, retention_begins_at_the_promotion) {

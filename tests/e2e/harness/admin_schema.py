@@ -333,6 +333,7 @@ req
     settings []
       key string
       value string
+    reclaimed uuid
 rsp
   error_code int16
   results []
@@ -352,12 +353,20 @@ req
     diverged bool
     skip_to int64
     log_start int64
+    lacks_tombstones bool
+    confirms bool
+    source_end int64
+    source_end_at_ms int64
 rsp
   error_code int16
   partitions []
     error_code int16
     high_watermark int64
     diverged bool
+    source_epoch int32
+    unconfirmed bool
+    common_end int64
+    lacks_tombstones bool
 
 api 20017 CopyOffsets flex 0
 req
@@ -370,7 +379,19 @@ req
       partition int32
       offset int64
       metadata string
+    reclaims bool
 rsp
   error_code int16
   results []int16
+
+api 20018 CopyAccess flex 0
+req
+  mirror int64
+  wanted bytes
+  may_grant bool
+rsp
+  error_code int16
+  error_message string
+  is_complete bool
+  notes []string
 """

@@ -169,6 +169,7 @@ def consumer_groups_are_copied_and_local_names_are_left_alone(context: Context) 
     mirror.await_report(lambda status: {each["name"] for each in status["not_copied"]} >= {"taken", "taken-group"}, "the local names are reported")
     mirror.await_obstacles("topic taken: .*already exists", "group taken-group: .*already exists")
     mirror.fails("", "promote")
+    check_equal([each["topic"] for each in json.loads(mirror.run("verify").stdout)["differences"]], ["taken"], "the differences")
 
     def ask_source(group: str, api: str, version: int, **body: object) -> None:
         Caller(source).ask_coordinator(GROUP, group, api, version, body)
@@ -425,12 +426,12 @@ def only_administrators_change_mirrors_and_only_nodes_write_copies(context: Cont
     for login in ((), ("--command-config", properties(context, "ann", "secret"))):
         esctl = Esctl(context, "--bootstrap", target.bootstrap, *login)
         for command in (f"create other --from {source.bootstrap} --open", "pause main --force", "resume main", "promote main --force --yes",
-                        "resync main --topic orders --yes", "delete main"):
+                        "resync main --topic orders --yes", "delete main", "alter main --users"):
             esctl.fails(FAILURE, "administrator", "mirror", *command.split())
     for path in (None, node.own_socket):
         with RawClient(node.port, path=path) as client:
-            codes = [client.call(api, 0)["error_code"] for api in ("CopyTopics", "CopyRecords", "CopyOffsets")]
-        check_equal(codes, [CLUSTER_AUTHORIZATION_FAILED] * 3, f"the error codes through {path or 'TCP'}")
+            codes = [client.call(api, 0)["error_code"] for api in ("CopyTopics", "CopyRecords", "CopyOffsets", "CopyAccess")]
+        check_equal(codes, [CLUSTER_AUTHORIZATION_FAILED] * 4, f"the error codes through {path or 'TCP'}")
     check_equal(listed(target), {"main": "following"}, "the mirrors")
 
     change(node, context, "create", "root", "--administrator", password="secret")

@@ -2,6 +2,7 @@
 
 import random
 from collections.abc import Iterable
+from pathlib import Path
 
 from harness import records as rec
 from harness.cases import Context, check, check_equal, eventually, test
@@ -182,6 +183,36 @@ def check_open_transaction(mirror: Mirror) -> None:
     mirror.check_copy("orders")
 
 
+def replace_in_segment(kafka: Cluster, old: bytes, new: bytes) -> None:
+    with (Path(kafka[1].data_dir) / "damaged-0" / f"{0:020}.log").open("r+b") as file:
+        file.seek(file.read().index(old))
+        file.write(new)
+
+
+def check_damaged_batch(mirror: Mirror) -> None:
+    """Kafka serves a batch from its file without checking it."""
+    kafka, target = mirror.source, mirror.target
+    kafka.create_topic("damaged", 1)
+    send(kafka, "damaged", 0, numbered("before", 2))
+    mirror.check_copy("damaged")
+    skip = ("skip", "--topic", "damaged", "--partition", "0")
+    mirror.fails("has not stopped", *skip, "--to", "5", "--yes")
+    mirror("pause")
+    target.settle()  # every node knows the pause
+    for label in ("rotten", "after"):
+        send(kafka, "damaged", 0, numbered(label, 3))
+    replace_in_segment(kafka, b"rotten", b"Rotten")
+    mirror("resume")
+    mirror.await_stop("damaged", "offset 2 has a wrong checksum.*skip --to 5")
+    mirror.fails("not beyond the end", *skip, "--to", "9", "--yes")
+    mirror.fails("--yes", *skip, "--to", "5")
+    mirror(*skip, "--to", "5", "--yes")
+    mirror.await_ends("damaged", [8])
+    check_equal([row[0] for row in rows_of(target, "damaged")[0]], [0, 1, 5, 6, 7], "the offsets of the records")
+    mirror.await_report(lambda status: (status["missed"], status["problems"]) == (3, []), "three offsets are missed")
+    replace_in_segment(kafka, b"Rotten", b"rotten")  # or Kafka would truncate the log after a kill
+
+
 def check_kills(mirror: Mirror, load: Load) -> None:
     kafka, target = mirror.source, mirror.target
 
@@ -240,6 +271,9 @@ def a_kafka_is_copied_through_kills_and_its_applications_move_here(context: Cont
     check_open_transaction(mirror)
     report = mirror("verify", "--source-config", file)
     check_equal((report["equal"], report["differences"]), (True, []), "the result of verify")
+    check_damaged_batch(mirror)
+    for option, cause in (("--users", "esctl user import"), ("--reverse", "needs an escd cluster"), ("--acls", "no authorizer")):
+        Mirror(kafka, target, "other").fails(cause, "create", "--from", kafka.bootstrap, "--open", option)
     # With several requests in flight, librdkafka 2.0 can fail with a fatal sequence error while Kafka starts.
     load = Load(kafka, rate=200, retries=True, settings={"enable.idempotence": True, "max.in.flight.requests.per.connection": 1,
                                                          "message.timeout.ms": 0, "linger.ms": 20})
