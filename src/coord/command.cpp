@@ -268,10 +268,8 @@ std::optional<State::Decoded> State::decode(ByteView bytes) {
     case CommandKind::copy:
     case CommandKind::commit: {
       if (command.kind == CommandKind::stage) command.producer = reader.number<std::int64_t>();
-      if (command.kind == CommandKind::copy) {
-        command.mark = get_mark(reader);
-        command.reclaims = reader.number<std::uint8_t>() != 0;
-      }
+      if (command.kind == CommandKind::copy) command.mark = get_mark(reader);
+      command.reclaims = command.kind == CommandKind::copy && reader.number<std::uint8_t>() != 0;
       command.group = reader.text();
       const std::uint32_t count = reader.count(kOffsetBytesMin);
       for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {

@@ -221,7 +221,7 @@ TEST_F(Mirrors, an_alteration_keeps_what_it_does_not_name_and_cannot_undo_a_prom
     return submit(ChangeMirror{.action = Action::alter, .mirror = wanted});
   };
   EXPECT_EQ(alter({.topics = {{"ab"}}}), Code::invalid_request);
-  EXPECT_EQ(alter({.credentials = "../f"}), Code::invalid_request);
+  EXPECT_EQ(alter({.credentials = "a/b"}), Code::invalid_request);
   ASSERT_EQ(alter({.bytes_per_second = 5, .copies_acls = true, .skips = {{{}, 1, 10}}}), Code::none);
   ASSERT_EQ(alter({.source = "b:2", .bytes_per_second = -1, .skips = {{{}, 1, 20}}}), Code::none);
   expected.source = "b:2";

@@ -36,7 +36,8 @@ def enforce_acls(source: Site, target: Site) -> None:
 
 @test(timeout=400)
 def acls_quotas_and_users_follow_the_source_until_the_promotion(context: Context) -> None:
-    source, target = start(context, "orders", target_nodes=3)
+    source, target = Site(context, "source", more="[audit]\nlog = true\n").start(), Site(context, "target", 3).start()
+    source.create_topic("orders", 1)
     enforce_acls(source, target)
     change(source[1], context, "create", "ann", password="first")
     for site in (source, target):
