@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "esc/auth/node_access.h"
-#include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
 #include "esc/client/sasl_client.h"
 #include "esc/wire/api/sasl_authenticate.h"
@@ -202,33 +201,24 @@ Task<Status> KafkaLink::fetch_api_versions(Nanos time_limit) {
 // node requires no authentication.
 Task<Status> KafkaLink::authenticate_sasl(Nanos time_limit, const KafkaCredentials& login) {
   is_authenticated_ = false;
-  const wire::SaslHandshakeRequest requested{.mechanism = auth::mechanism_name(login.hash)};
+  client::SaslClient sasl(login.hash, login.user, login.password, login.acts_for, login.extensions);
+  const wire::SaslHandshakeRequest requested{.mechanism = sasl.mechanism()};
   const auto offer = co_await call<wire::SaslHandshakeResponse>(requested, time_limit);
   if (!offer && offer.error().code == Errc::unsupported) co_return Status{};
   if (!offer) co_return std::unexpected(offer.error());
   if (offer->message.error_code != wire::ErrorCode::none) co_return Status{};
-  auth::ScramClient scram(login.hash, login.user, login.password, in_hex(random_bytes(auth::kNonceBytes)),
-                          login.acts_for, login.extensions);
-  const Result<std::string> challenge = co_await say(scram.first(), time_limit);
-  if (!challenge) co_return std::unexpected(challenge.error());
-  const Result<std::string> proof = scram.respond(*challenge);
-  if (!proof) co_return fail(proof.error().code, address_ + ": " + proof.error().message);
-  const Result<std::string> last = co_await say(*proof, time_limit);
-  if (!last) co_return std::unexpected(last.error());
-  const Status known = scram.verify(*last);
-  if (!known) co_return fail(known.error().code, address_ + ": " + known.error().message);
+  while (!sasl.is_complete()) {
+    const wire::SaslAuthenticateRequest request{.auth_bytes = sasl.message()};
+    const auto reply = co_await call<wire::SaslAuthenticateResponse>(request, time_limit);
+    if (!reply) co_return std::unexpected(reply.error());
+    const Status taken = sasl.take(reply->message);
+    if (taken) continue;
+    if (reply->message.error_code != wire::ErrorCode::none)
+      co_return fail(kLoginRejected, shown(taken.error().message));
+    co_return fail(taken.error().code, address_ + ": " + taken.error().message);
+  }
   is_authenticated_ = true;
   co_return Status{};
-}
-
-Task<Result<std::string>> KafkaLink::say(std::string word, Nanos time_limit) {
-  const wire::SaslAuthenticateRequest request{.auth_bytes = as_bytes(word)};
-  const auto reply = co_await call<wire::SaslAuthenticateResponse>(request, time_limit);
-  if (!reply) co_return std::unexpected(reply.error());
-  if (reply->message.error_code != wire::ErrorCode::none) {
-    co_return fail(kLoginRejected, shown(reply->message.error_message.value_or("no reason given")));
-  }
-  co_return std::string(as_text(reply->message.auth_bytes));
 }
 
 Task<Status> KafkaLink::perform(KafkaCall& call, Nanos time_limit, std::int16_t newest) {

@@ -20,13 +20,24 @@ SaslClient::SaslClient(const SaslCredentials& login, std::string bearer) : token
     mechanism_ = "OAUTHBEARER";
     message_ = std::move(bearer);
   } else if (login.hash) {
-    step_ = Step::scram_first;
-    mechanism_ = auth::mechanism_name(*login.hash);
-    scram_.emplace(*login.hash, login.user, login.password, in_hex(random_bytes(auth::kNonceBytes)));
-    message_ = scram_->first();
+    start_scram(*login.hash, login.user, login.password, {}, {});
   } else {
     message_ = std::string(1, '\0') + login.user + '\0' + login.password;
   }
+}
+
+SaslClient::SaslClient(auth::Hash hash, std::string user, std::string password, std::string acts_for,
+                       auth::NodeExtensions extensions) {
+  start_scram(hash, std::move(user), std::move(password), std::move(acts_for), std::move(extensions));
+}
+
+void SaslClient::start_scram(auth::Hash hash, std::string user, std::string password, std::string acts_for,
+                             auth::NodeExtensions extensions) {
+  step_ = Step::scram_first;
+  mechanism_ = auth::mechanism_name(hash);
+  scram_.emplace(hash, std::move(user), std::move(password), in_hex(random_bytes(auth::kNonceBytes)),
+                 std::move(acts_for), std::move(extensions));
+  message_ = scram_->first();
 }
 
 Status SaslClient::check_offer(const wire::SaslHandshakeResponse& response) const {

@@ -100,8 +100,6 @@ class KafkaLink {
   [[nodiscard]] Error explain_open_failure(Error error) const;
   // Adds the probable cause to an error of send() or receive().
   [[nodiscard]] Error explain_disconnect(Error error) const;
-  // Sends one SASL message and returns the broker's reply.
-  [[nodiscard]] Task<Result<std::string>> say(std::string word, Nanos time_limit);
   // Sends a request and returns the response body, which is valid until the next call.
   [[nodiscard]] Task<Result<ByteView>> exchange(ByteView request, Nanos time_limit);
   // Sends the pending output of tls_, if any, and then `bytes`.

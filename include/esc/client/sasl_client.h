@@ -28,6 +28,9 @@ class SaslClient {
  public:
   // `bearer` is the first OAUTHBEARER message. The other mechanisms ignore it.
   explicit SaslClient(const SaslCredentials& login, std::string bearer = {});
+  // Authenticates by SCRAM, with an authorization id and a node's extensions (see auth::ScramClient).
+  SaslClient(auth::Hash hash, std::string user, std::string password, std::string acts_for,
+             auth::NodeExtensions extensions);
 
   [[nodiscard]] std::string_view mechanism() const { return mechanism_; }
   // Fails if the server has not enabled the mechanism.
@@ -51,6 +54,8 @@ class SaslClient {
   // Names the message that message() returns.
   enum class Step : std::uint8_t { password, scram_first, scram_final, token, error_confirmation, complete };
 
+  void start_scram(auth::Hash hash, std::string user, std::string password, std::string acts_for,
+                   auth::NodeExtensions extensions);
   void complete(std::int64_t lifetime_ms);
 
   Step step_ = Step::password;
