@@ -54,9 +54,11 @@ Error explain_tls_failure(const std::string& address, const client::ClientError&
 }
 
 Error explain_sasl_rejection(const std::string& address, std::string_view reason, std::string_view settings) {
-  return {KafkaLink::kLoginRejected,
-          address + ": SASL authentication failed: " + shown(cut(reason, kSaslReasonBytesShown)) +
-              ". Check " + std::string(settings)};
+  constexpr std::string_view kFailed = "SASL authentication failed";
+  std::string text = shown(cut(reason, kSaslReasonBytesShown));
+  if (!reason.starts_with(kFailed))
+    text = std::string(kFailed) + ": " + text;  // escd sends these words itself
+  return {KafkaLink::kLoginRejected, address + ": " + text + ". Check " + std::string(settings)};
 }
 
 Error explain_sasl_interruption(Error error) {

@@ -27,6 +27,11 @@ def start_source(context: Context, key: Key) -> tuple[Site, str]:
     return Site(context, "source", more=more).start(), address
 
 
+def write_login(context: Context, target: Site, name: str, address: str, url: str, secret: str = "the-client-secret") -> None:
+    target.write_credentials(name, address, "security.protocol=SASL_SSL", f"ssl.ca.location={context.dir}/root.pem", "sasl.mechanism=OAUTHBEARER",
+                             f"{URL}{url}", "sasl.oauthbearer.client.id=mirror", f"sasl.oauthbearer.client.secret={secret}")
+
+
 @test(timeout=240)
 def a_mirror_renews_its_token_and_recovers_from_an_expired_one(context: Context) -> None:
     key, token_file = Key(context.dir, "signing"), context.dir / "token"
@@ -79,3 +84,15 @@ def a_mirror_renews_its_token_and_recovers_from_an_expired_one(context: Context)
     copy("with a replaced token")
     check_equal(offsets_of(target, "orders"), [40], "the end of the copy")
     mirror.await_report(lambda status: not status["source_errors"], "the status has no source error")
+
+
+@test()
+def the_error_for_a_rejected_token_says_once_that_authentication_failed(context: Context) -> None:
+    key, token_file = Key(context.dir, "signing"), context.dir / "token"
+    source, address = start_source(context, key)
+    target = Site(context, "target").start()
+    token_file.write_text(key.token("mirror", EXPIRED))
+    write_login(context, target, "oauth", address, f"file:{token_file}")
+    error = Mirror(source, target).run("create", "--from", address, "--credentials", "oauth", "--open").stderr
+    check_equal(error.count("SASL authentication failed"), 1, f"the occurrences in {error!r}")
+    check(all(part in error for part in (address, "server log", "invalid_token", "sasl.oauthbearer")), f"the error lacks a detail: {error}")
