@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "esc/async_client/token_fetcher.h"
 #include "esc/auth/node_access.h"
 #include "esc/base/text.h"
 #include "esc/client/sasl_client.h"
@@ -100,8 +101,8 @@ Task<Status> KafkaLink::open(Nanos time_limit, std::optional<ops::NodeKey> key) 
   co_return status;
 }
 
-Task<Status> KafkaLink::open_with(const client::Access& access, std::string_view client_id,
-                                  Nanos time_limit) {
+Task<Status> KafkaLink::open_with(const client::Access& access, TokenFetcher& tokens,
+                                  std::string_view client_id, Nanos time_limit) {
   request_tracker_ = client::RequestTracker(client_id);
   Status status = co_await connect(time_limit);
   if (!status) {
@@ -111,7 +112,7 @@ Task<Status> KafkaLink::open_with(const client::Access& access, std::string_view
   if (access.tls) status = co_await start_tls_with(access, time_limit);
   if (status) status = co_await fetch_api_versions(time_limit);
   if (!status) status.error() = explain_open_failure(status.error());
-  if (status && access.login) status = co_await authenticate_with(*access.login, time_limit);
+  if (status && access.login) status = co_await authenticate_with(*access.login, tokens, time_limit);
   may_need_authentication_ = !access.login;
   usable_ = usable_ && status.has_value();
   co_return status;
@@ -157,9 +158,9 @@ Error KafkaLink::explain_open_failure(Error error) const {
   return error;
 }
 
-Task<Status> KafkaLink::authenticate_with(const client::SaslCredentials& login, Nanos time_limit) {
-  auto sasl =
-      client::start_sasl(login, client::Deadline::clock::now() + std::chrono::nanoseconds(time_limit));
+Task<Status> KafkaLink::authenticate_with(const client::SaslCredentials& login, TokenFetcher& tokens,
+                                          Nanos time_limit) {
+  auto sasl = co_await tokens.start_sasl(login, time_limit);
   if (!sasl) {
     co_return fail(sasl.error().code, address_ + ": cannot get an OAuth token from " + sasl.error().message +
                                           ". Check the sasl.oauthbearer settings");

@@ -88,9 +88,9 @@ void SaslClient::complete(std::int64_t lifetime_ms) {
   if (tokens_ != nullptr) tokens_->refresh_by(now + session_lifetime_ / 2);
 }
 
-Result<SaslClient> start_sasl(const SaslCredentials& login, Deadline deadline) {
+Result<SaslClient> start_sasl(const SaslCredentials& login, Deadline deadline, const std::stop_token& stop) {
   if (login.tokens == nullptr) return SaslClient(login);
-  Result<std::string> bearer = login.tokens->initial_response(deadline);
+  Result<std::string> bearer = login.tokens->initial_response(deadline, stop);
   if (!bearer) return std::unexpected(std::move(bearer.error()));
   return SaslClient(login, std::move(*bearer));
 }

@@ -43,6 +43,7 @@ struct CurlLibrary {
 
 struct TokenTransfer {
   const TokenEndpoint& endpoint;
+  std::stop_token stop;
   long status = 0;
   std::string body{};
   std::string error{};  // from a callback
@@ -54,6 +55,11 @@ std::size_t append_token_response(char* bytes, std::size_t, std::size_t count, v
   if (transfer.body.size() <= kTokenResponseBytesMax) return count;
   transfer.error = "the response is longer than 256 KiB: check the URL";
   return 0;
+}
+
+// libcurl calls this function at least once a second, and ends the transfer if the result is not zero.
+int is_token_transfer_stopped(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  return static_cast<TokenTransfer*>(context)->stop.stop_requested() ? 1 : 0;
 }
 
 CURLcode trust_issuer(CURL*, void* tls, void* context) {
@@ -110,6 +116,9 @@ Status post_credentials(TokenTransfer& transfer, std::chrono::milliseconds timeo
   set(CURLOPT_SSL_CTX_DATA, &transfer);
   set(CURLOPT_WRITEFUNCTION, &append_token_response);
   set(CURLOPT_WRITEDATA, &transfer);
+  set(CURLOPT_XFERINFOFUNCTION, &is_token_transfer_stopped);
+  set(CURLOPT_XFERINFODATA, &transfer);
+  set(CURLOPT_NOPROGRESS, 0L);
   if (code == CURLE_OK) code = curl.perform(handle.get());
   if (code == CURLE_OK) code = curl.get(handle.get(), CURLINFO_RESPONSE_CODE, &transfer.status);
   if (code == CURLE_OK) return {};
@@ -122,8 +131,9 @@ Status post_credentials(TokenTransfer& transfer, std::chrono::milliseconds timeo
 
 }  // namespace
 
-Result<AccessToken> request_token(const TokenEndpoint& endpoint, std::chrono::milliseconds timeout) {
-  TokenTransfer transfer{endpoint};
+Result<AccessToken> request_token(const TokenEndpoint& endpoint, std::chrono::milliseconds timeout,
+                                  const std::stop_token& stop) {
+  TokenTransfer transfer{endpoint, stop};
   if (const Status status = post_credentials(transfer, timeout); !status)
     return std::unexpected(status.error());
   const auto response = nlohmann::json::parse(transfer.body, nullptr, false);

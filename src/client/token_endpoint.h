@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <stop_token>
 #include <string>
 
 #include "esc/client/access.h"
@@ -23,8 +24,9 @@ struct AccessToken {
   std::chrono::milliseconds lifetime{};
 };
 
-// No error message contains the secret or the token.
+// No error message contains the secret or the token. A stop request ends the call within a second.
 [[nodiscard]] Result<AccessToken> request_token(const TokenEndpoint& endpoint,
-                                                std::chrono::milliseconds timeout);
+                                                std::chrono::milliseconds timeout,
+                                                const std::stop_token& stop);
 
 }  // namespace esc::client

@@ -39,13 +39,16 @@ Result<std::string> read_token_file(std::string_view url) {
 
 }  // namespace
 
-Result<std::string> TokenSource::cached_token(Deadline deadline) {
-  const std::lock_guard lock(mutex_);
+Result<std::string> TokenSource::cached_token(Deadline deadline, const std::stop_token& stop) {
+  const std::lock_guard request_lock(request_mutex_);
+  std::unique_lock lock(mutex_);
   const Deadline now = Deadline::clock::now();
   if (now < refresh_at_) return token_;
   // If the old token can still be used, half of the time is kept for that.
   const auto timeout = (deadline - now) / (now < usable_until_ ? 2 : 1);
-  auto fresh = request_token(endpoint_, std::chrono::ceil<std::chrono::milliseconds>(timeout));
+  lock.unlock();
+  auto fresh = request_token(endpoint_, std::chrono::ceil<std::chrono::milliseconds>(timeout), stop);
+  lock.lock();
   if (fresh) {
     token_ = std::move(fresh->value);
     refresh_at_ = now + fresh->lifetime / 2;
@@ -62,12 +65,12 @@ void TokenSource::refresh_by(Deadline time) {
   refresh_at_ = std::min(refresh_at_, time);
 }
 
-Result<std::string> TokenSource::initial_response(Deadline deadline) {
+Result<std::string> TokenSource::initial_response(Deadline deadline, const std::stop_token& stop) {
   const auto failed = [&](const std::string& cause) {
     return fail(Errc::invalid_argument, shown(endpoint_.url) + ": " + cause);
   };
   const auto token =
-      endpoint_.url.starts_with("file:") ? read_token_file(endpoint_.url) : cached_token(deadline);
+      endpoint_.url.starts_with("file:") ? read_token_file(endpoint_.url) : cached_token(deadline, stop);
   if (!token) return failed(token.error().message);
   if (token->empty() || std::ranges::any_of(*token, [](char c) { return c <= ' ' || c > '~' || c == '"'; }))
     return failed("expected only the token, on one line");

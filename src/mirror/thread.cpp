@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "credentials.h"
+#include "esc/async_client/token_fetcher.h"
 #include "esc/base/wall_clock.h"
 #include "esc/mirror/service.h"
 #include "esc/ops/event_thread.h"
@@ -84,7 +85,7 @@ class MirrorThread final : public broker::MirrorHost, Environment {
     const Result<client::Access> access = read_credentials(options_.credentials_directory, mirror);
     if (!access) co_return std::unexpected(access.error());
     auto link = std::make_unique<async_client::KafkaLink>(thread_.context(), address);
-    const Status opened = co_await link->open_with(*access, kClientId, kConnectTimeout);
+    const Status opened = co_await link->open_with(*access, tokens_, kClientId, kConnectTimeout);
     if (!opened) co_return std::unexpected(opened.error());
     co_return std::make_unique<SocketLink>(std::move(link));
   }
@@ -106,6 +107,7 @@ class MirrorThread final : public broker::MirrorHost, Environment {
   mutable std::mutex mutex_;  // guards only the pointer report_
   std::shared_ptr<const std::vector<std::byte>> report_;
   ops::EventThread thread_;  // outlives the members below, which use its event loop
+  async_client::TokenFetcher tokens_{thread_};
   std::optional<async_client::Connector> connector_;
   std::optional<Service> service_;
 };

@@ -26,6 +26,8 @@
 
 namespace esc::async_client {
 
+class TokenFetcher;
+
 // The SCRAM credentials of a connection.
 struct KafkaCredentials {
   std::string user;
@@ -56,9 +58,9 @@ class KafkaLink {
   [[nodiscard]] Task<Status> open(Nanos time_limit, std::optional<ops::NodeKey> key);
   // Connects to a broker of another cluster, with the TLS and SASL settings of `access`. `client_id` must
   // outlive the link, and `access` must stay valid until the task ends. The time limit applies separately to
-  // each step. Getting an OAuth token is such a step, and it blocks the thread.
-  [[nodiscard]] Task<Status> open_with(const client::Access& access, std::string_view client_id,
-                                       Nanos time_limit);
+  // each step. Getting an OAuth token from `tokens` is such a step.
+  [[nodiscard]] Task<Status> open_with(const client::Access& access, TokenFetcher& tokens,
+                                       std::string_view client_id, Nanos time_limit);
   // Authenticates by SCRAM. A later call replaces the principal.
   [[nodiscard]] Task<Status> authenticate_sasl(Nanos time_limit, const KafkaCredentials& login);
   // Returns true if the broker has verified the password. If the broker runs a release without SASL support,
@@ -95,7 +97,8 @@ class KafkaLink {
   [[nodiscard]] Task<Status> start_tls(ops::NodeKey key, Nanos time_limit);
   [[nodiscard]] Task<Status> fetch_api_versions(Nanos time_limit);
   [[nodiscard]] Task<Status> start_tls_with(const client::Access& access, Nanos time_limit);
-  [[nodiscard]] Task<Status> authenticate_with(const client::SaslCredentials& login, Nanos time_limit);
+  [[nodiscard]] Task<Status> authenticate_with(const client::SaslCredentials& login, TokenFetcher& tokens,
+                                               Nanos time_limit);
   // Adds the probable cause to an error of the TLS handshake or the ApiVersions request of open_with().
   [[nodiscard]] Error explain_open_failure(Error error) const;
   // Adds the probable cause to an error of send() or receive().

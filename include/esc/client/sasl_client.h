@@ -12,6 +12,7 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -69,7 +70,8 @@ class SaslClient {
 };
 
 // Creates a SaslClient. For OAUTHBEARER, this function first gets a token, which may block until `deadline`.
-// An error message begins with the URL of the token source.
-[[nodiscard]] Result<SaslClient> start_sasl(const SaslCredentials& login, Deadline deadline);
+// A stop request ends the wait within a second. An error message begins with the URL of the token source.
+[[nodiscard]] Result<SaslClient> start_sasl(const SaslCredentials& login, Deadline deadline,
+                                            const std::stop_token& stop = {});
 
 }  // namespace esc::client

@@ -1,6 +1,8 @@
 """A mirror authenticates to an escd source with OAUTHBEARER over TLS, and continues when its tokens expire or are replaced."""
 
 import json
+import select
+import socket
 import time
 
 from harness.cases import Context, check, check_equal, eventually, test
@@ -96,3 +98,51 @@ def the_error_for_a_rejected_token_says_once_that_authentication_failed(context:
     error = Mirror(source, target).run("create", "--from", address, "--credentials", "oauth", "--open").stderr
     check_equal(error.count("SASL authentication failed"), 1, f"the occurrences in {error!r}")
     check(all(part in error for part in (address, "server log", "invalid_token", "sasl.oauthbearer")), f"the error lacks a detail: {error}")
+
+
+@test(timeout=240)
+def an_issuer_that_does_not_respond_delays_no_other_mirror(context: Context) -> None:
+    key = Key(context.dir, "signing")
+    source, address = start_source(context, key)
+    target = Site(context, "target").start()
+    working = serve(context, lambda _: {"access_token": key.token("mirror")})
+    for name in ("slow", "other"):
+        source.create_topic(name, 1)
+        write_login(context, target, name, address, f"http://127.0.0.1:{working.server_port}/token")
+    slow, other = (Mirror(source, target, name).create("--credentials", name, "--topic", name, "--group", name, address=address)
+                   for name in ("slow", "other"))
+    silent = socket.create_server(("127.0.0.1", 0))
+    context.defer(silent.close)
+    silent.settimeout(60)
+
+    def is_waiting(request: socket.socket) -> bool:
+        """Returns true until the node closes the connection, which it does when its timeout expires."""
+        while select.select([request], [], [], 0)[0]:
+            if not request.recv(4096):
+                return False
+        return True
+
+    def copies_during_one_request() -> bool:
+        with silent.accept()[0] as request:
+            write(source, "other", "during a token request")
+            ends = offsets_of(source, "other")
+            while is_waiting(request):
+                if offsets_of(target, "other") == ends:
+                    return is_waiting(request)
+                time.sleep(0.05)
+        return False
+
+    other.check_copy("other")
+    write_login(context, target, "slow", address, f"http://127.0.0.1:{silent.getsockname()[1]}/token")
+    restart(source[1])
+    eventually(copies_during_one_request, 60, what="the other mirror copies records while a token request is open")
+    slow.await_source_error("cannot get an OAuth token")
+
+    # The node stops during a request.
+    while not is_waiting(request := silent.accept()[0]):
+        request.close()
+    with request:
+        write_login(context, target, "slow", address, f"http://127.0.0.1:{working.server_port}/token")
+        restart(target[1])
+    write(source, "slow", "with a working issuer")
+    slow.check_copy("slow")
