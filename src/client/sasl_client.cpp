@@ -51,6 +51,9 @@ Status SaslClient::check_offer(const wire::SaslHandshakeResponse& response) cons
 }
 
 Status SaslClient::take(const wire::SaslAuthenticateResponse& response) {
+  // A rejected token must not stay cached. The issuer may have replaced its key, for example.
+  if (step_ == Step::token && (response.error_code != wire::ErrorCode::none || !response.auth_bytes.empty()))
+    tokens_->refresh_by(Deadline::clock::now());
   if (step_ == Step::error_confirmation || response.error_code != wire::ErrorCode::none) {
     std::string why(response.error_message.value_or(""));
     if (!why.contains(token_rejection_)) why.append(why.empty() ? "" : " ").append(token_rejection_);

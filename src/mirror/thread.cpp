@@ -82,7 +82,7 @@ class MirrorThread final : public broker::MirrorHost, Environment {
     co_return std::make_unique<SocketLink>(std::move(*link));
   }
   Task<Result<std::unique_ptr<Link>>> open_source(catalog::Mirror mirror, std::string address) override {
-    const Result<client::Access> access = read_credentials(options_.credentials_directory, mirror);
+    const Result<client::Access> access = credentials_.read(mirror);
     if (!access) co_return std::unexpected(access.error());
     auto link = std::make_unique<async_client::KafkaLink>(thread_.context(), address);
     const Status opened = co_await link->open_with(*access, tokens_, kClientId, kConnectTimeout);
@@ -102,6 +102,7 @@ class MirrorThread final : public broker::MirrorHost, Environment {
   const ThreadOptions options_;
   obs::LogSource log_;
   obs::LogLimiter limiter_;
+  CredentialsCache credentials_{options_.credentials_directory};
   std::atomic<bool> is_woken_ = false;
   std::atomic<std::int64_t> tickets_ = 0;
   mutable std::mutex mutex_;  // guards only the pointer report_

@@ -4,6 +4,7 @@ import json
 import select
 import socket
 import time
+from http.server import BaseHTTPRequestHandler
 
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.mirrors import Mirror, Site, offsets_of
@@ -11,6 +12,7 @@ from harness.server import free_ports
 from suites.certificate_formats import make_authority
 from suites.mirror import write
 from suites.more_groups import restart
+from suites.secure import openssl
 from suites.tokens import AUDIENCE, ISSUER, Key, serve
 
 URL = "sasl.oauthbearer.token.endpoint.url="
@@ -146,3 +148,50 @@ def an_issuer_that_does_not_respond_delays_no_other_mirror(context: Context) -> 
         restart(target[1])
     write(source, "slow", "with a working issuer")
     slow.check_copy("slow")
+
+
+@test(timeout=240)
+def connections_share_a_token_until_the_file_changes_or_the_source_rejects_it(context: Context) -> None:
+    key = Key(context.dir, "signing")
+    source, address = start_source(context, key)
+    target = Site(context, "target").start()
+    source.create_topic("orders", 4)
+    mirror = Mirror(source, target)
+    requests: list[str] = []  # the Authorization headers
+    response = {"access_token": key.token("mirror", 3600), "expires_in": 3600}
+
+    def issue_token(request: BaseHTTPRequestHandler) -> object:
+        requests.append(request.headers["Authorization"])
+        return response
+
+    def copy(label: str) -> None:
+        write(source, "orders", label)
+        mirror.check_copy("orders")
+
+    url = f"http://127.0.0.1:{serve(context, issue_token).server_port}/token"
+    write_login(context, target, "oauth", address, url)
+    mirror.create("--credentials", "oauth", address=address)
+    copy("with the first token")
+    check_equal(len(requests), 1, "the token requests of all connections")
+
+    response = {"error": "temporarily_unavailable"}
+    write_login(context, target, "oauth", address, url)  # a new file with the same content
+    restart(source[1])
+    copy("while the issuer fails")
+
+    authority = context.dir / "root.pem"
+    trusted = authority.read_text()
+    openssl("req", "-x509", "-key", key.file, "-subj", "/CN=other", "-out", str(authority))
+    restart(source[1])
+    mirror.await_source_error("not trusted")
+    authority.write_text(trusted)
+    copy("with the restored CA certificate")
+    check_equal(len(requests), 1, "the token requests while the credentials file is unchanged")
+
+    response = {"access_token": key.token("mirror", EXPIRED), "expires_in": 3600}
+    write_login(context, target, "oauth", address, url, "another-secret")
+    restart(source[1])
+    mirror.await_source_error("invalid_token")
+    check(requests[-1] != requests[0], "the node still sends the old client secret")
+    response = {"access_token": key.token("mirror", 3600), "expires_in": 3600}
+    copy("after a rejected token")
