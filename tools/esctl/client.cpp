@@ -11,7 +11,7 @@ namespace esc::esctl {
 namespace {
 
 // For what goes wrong before the first command.
-std::string explain_entrance(const client::ClientError& failure) {
+std::string explain_entrance(const client::ClientError& failure, std::string_view option) {
   using enum client::ClientError::Kind;
   const std::string& address = failure.address;
   const std::string& cause = failure.cause;
@@ -20,20 +20,20 @@ std::string explain_entrance(const client::ClientError& failure) {
     case no_tls:
       return fmt::format(
           "{} does not use TLS. Check the port. For a plaintext listener, set security.protocol=PLAINTEXT or "
-          "SASL_PLAINTEXT in the --command-config file",
-          address);
+          "SASL_PLAINTEXT in the {} file",
+          address, option);
     case wants_tls:
       return fmt::format(
           "{} closed the connection at the first request{}{}. If the listener requires TLS, set "
-          "security.protocol=SSL or SASL_SSL in a --command-config file. Otherwise check that the port is a "
+          "security.protocol=SSL or SASL_SSL in a {} file. Otherwise check that the port is a "
           "Kafka listener. See the server log for the reason",
-          address, cause.empty() ? "" : ": ", cause);
+          address, cause.empty() ? "" : ": ", cause, option);
     case no_agreement: return fmt::format("the TLS handshake with {} failed: {}", address, cause);
     case not_trusted:
       return fmt::format(
-          "the certificate of {} is not trusted: {}. Specify its CA certificate in the --command-config file "
+          "the certificate of {} is not trusted: {}. Specify its CA certificate in the {} file "
           "with ssl.truststore.type=PEM and ssl.truststore.location=FILE",
-          address, cause);
+          address, cause, option);
     case other_host:
       return fmt::format(
           "the certificate of {} is for another host. Connect with a host name that is in the certificate, "
@@ -43,30 +43,34 @@ std::string explain_entrance(const client::ClientError& failure) {
     case wants_certificate:
       return fmt::format(
           "{} requires a TLS client certificate ({}). Set ssl.keystore.location, or ssl.certificate.location "
-          "and ssl.key.location, in the --command-config file",
-          address, cause);
+          "and ssl.key.location, in the {} file",
+          address, cause, option);
     case certificate_rejected:
       return fmt::format("{} rejected the TLS client certificate: {}. See the server log for the reason",
                          address, cause);
     case wants_authentication:
       return fmt::format(
           "{} closed the connection, probably because the listener requires authentication. Provide SASL "
-          "credentials or a client certificate in a --command-config file. See the server log for the reason",
-          address);
+          "credentials or a client certificate in a {} file. See the server log for the reason",
+          address, option);
     case no_token: return fmt::format("cannot get an OAuth token from {}", cause);
     default: return fmt::format("cannot authenticate to {}: {}", address, shown(cause));
   }
 }
 
+template <ConfigOption kOption>
 std::string explain(const client::ClientError& failure) {
   using enum client::ClientError::Kind;
+  const bool is_source = kOption == ConfigOption::source_config;
+  const std::string_view option = is_source ? "--source-config" : "--command-config";
   const std::string& address = failure.address;
   const std::string& cause = failure.cause;
   const std::string_view api = failure.api == nullptr ? "" : failure.api->name;
   switch (failure.kind) {
     case bad_address:
       return fmt::format("'{}' is not an address. Use HOST:PORT, for example 127.0.0.1:9092", address);
-    case unknown_host: return fmt::format("cannot resolve {}: {}. Check --bootstrap", address, cause);
+    case unknown_host:
+      return fmt::format("cannot resolve {}: {}{}", address, cause, is_source ? "" : ". Check --bootstrap");
     case not_connected:
       if (client::is_path(address))
         return fmt::format(
@@ -74,9 +78,8 @@ std::string explain(const client::ClientError& failure) {
             "open the admin socket",
             shown(address), cause);
       return fmt::format(
-          "cannot connect to {}: {}. Check that escd is running and listening on this address, or specify "
-          "another address with --bootstrap or ESC_BOOTSTRAP",
-          address, cause);
+          "cannot connect to {}: {}. Check that escd is running and listening on this address{}", address,
+          cause, is_source ? "" : ", or specify another address with --bootstrap or ESC_BOOTSTRAP");
     case bad_certificates:
     case no_tls:
     case wants_tls:
@@ -88,7 +91,7 @@ std::string explain(const client::ClientError& failure) {
     case certificate_rejected:
     case wants_authentication:
     case no_token:
-    case authentication_failed: return explain_entrance(failure);
+    case authentication_failed: return explain_entrance(failure, option);
     case no_version:
       return fmt::format(
           "the server at {} does not support {} versions {} to {}. Use the esctl of the server's release",
@@ -108,9 +111,9 @@ std::string explain(const client::ClientError& failure) {
             address);
       return fmt::format(
           "{} closed the connection{}{}. The node may be unable to reach a majority (see esctl cluster "
-          "status), the listener may require authentication (use --command-config), or the port may not be a "
+          "status), the listener may require authentication (use {}), or the port may not be a "
           "Kafka listener. See the server log for the reason",
-          address, cause.empty() ? "" : ": ", cause);
+          address, cause.empty() ? "" : ": ", cause, option);
     case not_kafka:
       return fmt::format("the response from {} is not in the Kafka protocol ({}). Check the port", address,
                          cause);
@@ -128,10 +131,11 @@ std::string_view& program_client_id() {
   return id;
 }
 
-client::ClientProgram speaker(const client::Access* access) {
+client::ClientProgram speaker(ClusterAccess access) {
   return {.client_id = program_client_id(),
-          .explain = explain,
-          .access = access,
+          .explain = access.option == ConfigOption::source_config ? explain<ConfigOption::source_config>
+                                                                  : explain<ConfigOption::command_config>,
+          .access = access.settings,
           .request_bytes_max = client::kMessageBytesMax};
 }
 
@@ -157,11 +161,11 @@ void set_client_id(std::string_view id) {
   program_client_id() = id;
 }
 
-Result<Client> connect_to(const std::string& address, Deadline deadline, const client::Access* access) {
+Result<Client> connect_to(const std::string& address, Deadline deadline, ClusterAccess access) {
   return Client::connect(address, speaker(access), deadline, deadline);
 }
 
-client::BlockingCluster cluster_at(Bootstrap bootstrap, const client::Access* access) {
+client::BlockingCluster cluster_at(Bootstrap bootstrap, ClusterAccess access) {
   return {std::move(bootstrap), speaker(access)};
 }
 

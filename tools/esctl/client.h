@@ -1,6 +1,7 @@
 // Creates blocking Kafka clients that use esctl's security settings and error messages.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,13 +34,21 @@ class ScopedAccess {
 // Sets the client id of all later connections. The text must outlive them.
 void set_client_id(std::string_view id);
 
-// `address` is HOST:PORT, [IPV6]:PORT, or the path of a Unix socket. `access` must outlive the connection.
+// The option that names the properties file of a cluster. With --source-config, the addresses come from a
+// mirror and not from --bootstrap.
+enum class ConfigOption : std::uint8_t { command_config, source_config };
+
+struct ClusterAccess {
+  const client::Access* settings = &client::program_access();  // must outlive the connections
+  ConfigOption option = ConfigOption::command_config;          // error messages name this option
+};
+
+// `address` is HOST:PORT, [IPV6]:PORT, or the path of a Unix socket.
 [[nodiscard]] Result<Client> connect_to(const std::string& address, Deadline deadline,
-                                        const client::Access* access = &client::program_access());
+                                        ClusterAccess access = {});
 
 // The addresses of the bootstrap servers.
 using Bootstrap = std::vector<std::string>;
-[[nodiscard]] client::BlockingCluster cluster_at(Bootstrap bootstrap,
-                                                 const client::Access* access = &client::program_access());
+[[nodiscard]] client::BlockingCluster cluster_at(Bootstrap bootstrap, ClusterAccess access = {});
 
 }  // namespace esc::esctl

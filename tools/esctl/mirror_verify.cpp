@@ -88,14 +88,8 @@ class VerifiedCluster final : private RecordSink {
 
   // Names the cluster in the error.
   [[nodiscard]] std::unexpected<Error> located(const Error& error) const {
-    if (side_ == MirrorSide::copy) return fail(error.code, "cannot read the copy: " + error.message);
-    // The client's messages name the option that applies to this cluster.
-    constexpr std::string_view kOwnOption = "--command-config";
-    std::string message = error.message;
-    if (const std::size_t at = message.find(kOwnOption); at != std::string::npos)
-      message.replace(at, kOwnOption.size(), "--source-config");
-    message.resize(std::min(message.size(), message.find(", or specify another address")));
-    return fail(error.code, "cannot read the source: " + message);
+    return fail(error.code, fmt::format("cannot read the {}: {}",
+                                        side_ == MirrorSide::copy ? "copy" : "source", error.message));
   }
 
   MirrorSide side_;
@@ -275,7 +269,8 @@ Status mirror_verify(const Options& options, const MirrorVerifyOptions& wanted) 
   const auto topics = topics_to_verify(*mirror, wanted.topics);
   if (!topics) return std::unexpected(topics.error());
   Session source(client::addresses_in(std::string(mirror->definition.source)),
-                 std::chrono::milliseconds(options.timeout_ms()), &*source_access);
+                 std::chrono::milliseconds(options.timeout_ms()),
+                 {.settings = &*source_access, .option = ConfigOption::source_config});
   MirrorVerifier verifier(std::move(source), cluster->session());
   if (Status status = verifier.run(mirror->definition, *topics); !status) return status;
   const MirrorSummary summary = summarize_mirror(*mirror, cluster->reports(mirror->definition.id).nodes);

@@ -18,7 +18,7 @@ constexpr int kRequestsPerTimeout = 3;
 
 }  // namespace
 
-Session::Session(Bootstrap bootstrap, Duration timeout, const client::Access* access)
+Session::Session(Bootstrap bootstrap, Duration timeout, ClusterAccess access)
     : access_(access),
       cluster_(cluster_at(std::move(bootstrap), access)),
       timeout_(timeout),

@@ -18,8 +18,8 @@ class Session {
  public:
   using Duration = Deadline::duration;
 
-  // All operations share one deadline, which is `timeout` from now. `access` must outlive the session.
-  Session(Bootstrap bootstrap, Duration timeout, const client::Access* access = &client::program_access());
+  // All operations share one deadline, which is `timeout` from now.
+  Session(Bootstrap bootstrap, Duration timeout, ClusterAccess access = {});
   // Limits each request to a part of the timeout, which leaves time to replace a node that hangs. All
   // requests must then be idempotent.
   void limit_request_time();
@@ -65,7 +65,7 @@ class Session {
   // Waits before a retry. Returns false if there must be no retry.
   [[nodiscard]] bool back_off(int failures);
 
-  const client::Access* access_;
+  ClusterAccess access_;
   client::BlockingCluster cluster_;
   std::map<std::string, Client> connections_;  // by address
   std::string any_address_;

@@ -65,6 +65,7 @@ def a_mirror_renews_its_token_and_recovers_from_an_expired_one(context: Context)
     target.write_credentials("oauth", address, *login, f"{URL}file:{token_file}")
     mirror.create("--credentials", "oauth", address=address)
     copy("with a token from a file")
+    mirror.fails("cannot read the source: .* in a --source-config file", "verify")
 
     # The restart ends the sessions of the long-lived token. From here on, only the expiration of a token ends a session.
     issuer = serve(context, lambda _: {"access_token": new_token(SHORT)},
