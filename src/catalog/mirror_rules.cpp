@@ -152,6 +152,12 @@ Validated validate_mirror_change(const ValidationContext& context, const Catalog
       return command;
     }
     case Action::alter: return alter_mirror(*mirror, change.mirror);
+    case Action::record_round: {
+      if (!mirror->runs() || change.mirror.complete_at < 0) return {};
+      command::SetMirror command{*mirror};
+      command.mirror.complete_at = change.mirror.complete_at;
+      return command;
+    }
     case Action::promote: return promote_mirror(*mirror, change.promotion);
     case Action::resync: return resync_topic(master, *mirror, change.topic);
     case Action::remove: return remove_mirror(master, *mirror);

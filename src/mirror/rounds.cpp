@@ -4,10 +4,13 @@
 
 #include <algorithm>
 
+#include "esc/wire/api/copy_topics.h"
+
 namespace esc::mirror {
 namespace {
 
 constexpr Nanos kRoundInterval = 5 * kSecond;
+constexpr Nanos kRecordInterval = 60 * kSecond;
 constexpr Nanos kRequestedRetry = 200 * kMillisecond;
 // A round starts over if its copies make no progress, because the source may no longer have these offsets.
 constexpr Nanos kStalledAfter = 30 * kSecond;
@@ -49,13 +52,24 @@ Task<void> Rounds::run() {
     last_round_finished_ = report.finished = status.has_value();
     report.held_by = status ? "" : status.error().message;
     if (!status) source_.try_another_broker();
-    if (status && is_started) history_.complete_at = began_at;
+    if (status && is_started) co_await record_round(began_at, is_requested);
     if (seen_ticket_ != history_.requested_ticket) continue;
     if (status) history_.requested_until = 0;
     publish(report);
     const std::optional<Nanos> pause = !status && is_requested ? kRequestedRetry : kRoundInterval;
     co_await alarm_.wait(pause);
   }
+}
+
+// The catalog keeps the time for the next controller, whose source may be lost. An older time is only cautious.
+Task<void> Rounds::record_round(WallMs began_at, bool is_requested) {
+  const Nanos now = context_.environment.now();
+  if (is_requested || now >= record_again_at_) {
+    const wire::CopyTopicsRequest request{.mirror = context_.definition.name, .complete_at_ms = began_at};
+    (void)co_await local_.ask<wire::CopyTopicsResponse>(Cluster::kThisNode, request);
+    record_again_at_ = now + kRecordInterval;
+  }
+  history_.complete_at = began_at;
 }
 
 // An unsupported source or a missing permission appears as a security problem, which ends the creation at

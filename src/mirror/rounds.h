@@ -48,6 +48,7 @@ class Rounds {
   // Reads the high watermarks of the copies, and passes them their entries of `log_starts`.
   [[nodiscard]] Task<Status> visit_copies(const Positions& positions, const LogStarts& log_starts);
   [[nodiscard]] Task<Status> follow_log_starts(std::vector<Position>& positions);
+  [[nodiscard]] Task<void> record_round(WallMs began_at, bool is_requested);
   void publish(const RoundReport& report);
 
   MirrorContext& context_;
@@ -55,6 +56,7 @@ class Rounds {
   const std::int64_t controller_term_;
   std::uint32_t& count_;
   std::int64_t seen_ticket_ = 0;  // the last request before the current round began
+  Nanos record_again_at_ = 0;
   bool last_round_finished_ = false;
   Alarm alarm_{context_.environment};
   Cluster source_{context_, Cluster::Side::source};

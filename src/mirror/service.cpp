@@ -113,6 +113,7 @@ class Service::Impl {
     const bool runs = !definition.paused && !definition.promoted();
     mirror.context.definition = std::move(definition);
     mirror.controller_term = term;
+    mirror.history.complete_at = std::max(mirror.history.complete_at, described.complete_at_ms);
     if (term >= 0 && !mirror.watch &&
         std::ranges::count(described.topics, false, &wire::DescribeMirrorsResponse::Topic::follows) > 0)
       mirror.watch.emplace(mirror.context, mirror.history.written_topics);

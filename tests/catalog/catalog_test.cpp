@@ -472,10 +472,10 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
                            false,
                            true,
                            false,
-                           {{topic_id(4), 7, 8}}}},
+                           {{topic_id(4), 7, 8}}, 9}},
        CatalogBytes()(1, 20)("m")(8, 3)("h:1")("f")("c")(4, 1)("t")(4, 1)("u")(4, 1)("g")(4, 0)(8, 5)(8, 6)(
            1, 1)(1, 0)(1, 1)(1, 0)(4, 1)
-           .id(4)(4, 7)(8, 8)},
+           .id(4)(4, 7)(8, 8)(8, 9)},
       {command::DeleteMirror{"m"}, CatalogBytes()(1, 21)("m")},
       {command::CreateCopy{{.id = topic_id(1), .name = "t", .source = {Index(3), topic_id(2)}}},
        CatalogBytes()(1, 22).id(1)("t")(4, 0)(4, 0)(8, 3).id(2)},

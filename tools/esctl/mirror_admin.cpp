@@ -310,7 +310,7 @@ void print_mirror_status(const wire::MirrorDefinition& mirror, const MirrorSumma
   if (!summary.written_topics.empty())
     fmt::print(
         "\nThe source has records that were not copied before the promotion of {}.\n"
-        "Move their producers to this cluster. esctl mirror delete ends this check.\n",
+        "A failover has lost these records, or producers still use the source. esctl mirror delete ends this check.\n",
         mirror_topics_text(summary.written_topics));
 }
 
@@ -440,8 +440,7 @@ Status finish_round_before_pause(MirrorClient& cluster, const std::string& name)
 }
 
 // Prints the offsets that a resync destroys, and returns them as JSON.
-Result<Json> preview_mirror_resync(const Options& options, const MirrorClient& cluster,
-                                   const wire::DescribeMirrorsResponse::Topic& topic) {
+Result<Json> preview_mirror_resync(const Options& options, const MirrorClient& cluster, const FoundMirror& mirror, const wire::DescribeMirrorsResponse::Topic& topic) {
   PartitionSet partitions;
   for (std::int32_t i = 0; i < topic.partition_count; ++i) partitions.insert({std::string(topic.name), i});
   Session session = cluster.session();
@@ -457,10 +456,11 @@ Result<Json> preview_mirror_resync(const Options& options, const MirrorClient& c
         {std::to_string(partition.index), first < end ? fmt::format("{} to {}", first, end - 1) : "none"});
     json.push(Json::object().set("partition", partition.index).set("first", first).set("end", end));
   }
-  print_mirror_warning(options,
-                       fmt::format("A resync destroys these offsets of topic {} in this cluster:\n{}Records "
-                                   "that the source no longer has are lost permanently.\n",
-                                   shown(topic.name), table.text()));
+  MirrorSummary summary = summarize_mirror(mirror, cluster.reports(mirror.definition.id).nodes);
+  std::erase_if(summary.problems, [&](const auto& each) { return each.topic != topic.name || !each.stopped; });
+  print_mirror_warning(options, fmt::format("A resync deletes these offsets of topic {} in this cluster:\n{}The mirror then copies "
+                                            "what the source has. Any other record is lost permanently.{}\n",
+                                            shown(topic.name), table.text(), mirror_item_lines(summary.problems, mirror_problem_text)));
   return json;
 }
 
@@ -651,7 +651,7 @@ Status mirror_resync(const Options& options, const MirrorResyncOptions& wanted) 
   if (!mirror) return std::unexpected(mirror.error());
   const auto topic = following_topic(*mirror, wanted.topic);
   if (!topic) return std::unexpected(topic.error());
-  auto partitions = preview_mirror_resync(options, *cluster, *topic);
+  auto partitions = preview_mirror_resync(options, *cluster, *mirror, *topic);
   if (!partitions) return std::unexpected(partitions.error());
   const std::string question = fmt::format("Delete the copy of topic {}?", shown(wanted.topic));
   if (Status status = confirm_mirror_change(wanted.confirmed, question); !status) return status;

@@ -45,6 +45,7 @@ struct Mirror {
   bool copies_users = false;
   bool reverse = false;
   std::vector<Skip> skips{};
+  WallMs complete_at = -1;  // when a recent finished round began; not part of the definition
 
   [[nodiscard]] static Mirror of(const wire::MirrorDefinition& given);
   [[nodiscard]] bool started() const { return !cluster_id.empty(); }
@@ -55,7 +56,7 @@ struct Mirror {
   static void describe(auto& fields, auto& self) {
     fields(self.name, self.id, self.source, self.credentials, self.cluster_id, self.topics, self.groups,
            self.bytes_per_second, self.delete_delay_ms, self.paused, self.copies_acls, self.copies_users,
-           self.reverse, self.skips);
+           self.reverse, self.skips, self.complete_at);
   }
 };
 

@@ -104,6 +104,7 @@ std::string audit_text(const catalog::ChangeMirror& change) {
     case Action::create: return "create" + audit_text(change.mirror);
     case Action::alter: return "alter" + audit_text(change.mirror);
     case Action::start: return "start with cluster " + change.mirror.cluster_id;
+    case Action::record_round: return text;
     case Action::pause: return "pause";
     case Action::resume: return "resume";
     case Action::resync: return "resync";
@@ -157,6 +158,7 @@ class AdminAuditWriter {
          std::to_string(admin_request.child.value()));
   }
   void operator()(const catalog::ChangeMirror& admin_request) const {
+    if (admin_request.action == wire::MirrorAction::record_round) return;
     note("change_mirror", admin_request.mirror.name, audit_text(admin_request));
   }
   void operator()(const catalog::CopyTopic& admin_request) const {

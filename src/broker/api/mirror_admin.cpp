@@ -75,7 +75,7 @@ class MirrorDescriber {
     const ClusterView& cluster = context_.cluster();
     for (const auto& [name, view] : cluster.topics()) add(view);
     for (const auto& [name, mirror] : cluster.catalog().mirrors())
-      mirrors_.push_back({definition_of(mirror), topics_[mirror.id]});
+      mirrors_.push_back({definition_of(mirror), topics_[mirror.id], mirror.complete_at});
     const RaftGroupView& controller = cluster.group(catalog::kCatalogGroup);
     const bool is_controller = controller.leader == context_.options().node;
     return {.cluster_id = context_.options().cluster_id,

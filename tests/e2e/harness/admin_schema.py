@@ -334,6 +334,7 @@ req
       key string
       value string
     reclaimed uuid
+  complete_at_ms int64
 rsp
   error_code int16
   results []

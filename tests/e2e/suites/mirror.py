@@ -339,6 +339,8 @@ def a_forced_promotion_needs_no_source_and_skips_offsets(context: Context) -> No
     shorten_retention(mirror, "kept", "brief")
     mirror.await_healthy()  # a lag would enlarge the default gap
     source[1].kill()
+    restart(target[target.reigns()[0][1]])
+    mirror.await_report(lambda status: status["complete_at_ms"], "the next controller knows the time of a finished round")
     mirror.await_source_error(str(source[1].port))
     mirror.await_obstacles("mirror main: the round did not finish")
     mirror.fails("--yes", "promote", "--force")

@@ -74,6 +74,7 @@ enum class MirrorAction : std::int8_t {
   // Adds topics, groups and skips, and turns on copies_acls and copies_users. Replaces the source, the
   // credentials, the rate and the delay unless they are empty or negative.
   alter = 8,
+  record_round = 9,  // only for CopyTopics
 };
 
 struct AlterMirrorRequest {

@@ -40,10 +40,12 @@ struct CopyTopicsRequest {
 
   String mirror{};
   Array<Topic> topics{};
+  std::int64_t complete_at_ms = -1;  // stores when a finished round began, and adds a result for that
 
   static void describe(auto& field, auto& self) {
     field("mirror", self.mirror);
     field("topics", self.topics);
+    field("complete_at_ms", self.complete_at_ms);
   }
 };
 

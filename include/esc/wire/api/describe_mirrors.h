@@ -79,10 +79,12 @@ struct DescribeMirrorsResponse {
   struct Mirror {
     MirrorDefinition definition{};
     Array<Topic> topics{};  // sorted by name; only following topics have partitions
+    std::int64_t complete_at_ms = -1;  // as in catalog::Mirror
 
     static void describe(auto& field, auto& self) {
       field("definition", self.definition);
       field("topics", self.topics);
+      field("complete_at_ms", self.complete_at_ms);
     }
   };
 
