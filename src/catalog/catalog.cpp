@@ -146,6 +146,7 @@ CatalogChange Catalog::apply_change(command::ChangeAcls command) {
     ++acl_count_;
     change.principals.insert(std::move(principal));
   }
+  change.acls = !change.principals.empty();
   return change;
 }
 

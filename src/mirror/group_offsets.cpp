@@ -187,7 +187,8 @@ Items items_of(const Groups& source) {
       item.fingerprint += std::hash<std::string>()(text);
     }
     if (group.has_members)
-      item.obstacle = "the consumer group has members in the source; stop them, and wait until their sessions end";
+      item.obstacle =
+          "the consumer group has members in the source; stop them, and wait until their sessions end";
     else if (group.code == ErrorCode::unstable_offset_commit)
       item.obstacle =
           "an open transaction in the source has offsets of the consumer group; wait until it ends";

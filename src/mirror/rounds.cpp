@@ -61,7 +61,8 @@ Task<void> Rounds::run() {
   }
 }
 
-// The catalog keeps the time for the next controller, whose source may be lost. An older time is only cautious.
+// The catalog keeps the time for the next controller, whose source may be lost. An older time is only
+// cautious.
 Task<void> Rounds::record_round(WallMs began_at, bool is_requested) {
   const Nanos now = context_.environment.now();
   if (is_requested || now >= record_again_at_) {

@@ -472,7 +472,8 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
                            false,
                            true,
                            false,
-                           {{topic_id(4), 7, 8}}, 9}},
+                           {{topic_id(4), 7, 8}},
+                           9}},
        CatalogBytes()(1, 20)("m")(8, 3)("h:1")("f")("c")(4, 1)("t")(4, 1)("u")(4, 1)("g")(4, 0)(8, 5)(8, 6)(
            1, 1)(1, 0)(1, 1)(1, 0)(4, 1)
            .id(4)(4, 7)(8, 8)(8, 9)},

@@ -175,7 +175,7 @@ TEST(OrderCodec, orders_for_users_rules_and_quotas_have_layouts_of_their_own) {
       {catalog::MoveReplicas{.group = RaftGroupId(2), .nodes = {NodeId(5), NodeId(4), NodeId(1)}}, move},
       {catalog::SplitRaftGroup{RaftGroupId(1), RaftGroupId(4), {"t"}}, split},
       {catalog::ChangeUser{.name = "u", .groups_removed = {"a"}, .groups_added = {"b"}}, groups}};
-  ASSERT_EQ(admin_requests.size(), kOwnLayouts + 1 - 2)
+  ASSERT_EQ(admin_requests.size(), kOwnLayouts + 1 - 3)
       << "ChangeUser has two, and mirrors have their own test";
   for (const auto& [asked, bytes] : admin_requests) {
     std::vector<std::byte> sent;

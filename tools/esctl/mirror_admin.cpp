@@ -310,7 +310,8 @@ void print_mirror_status(const wire::MirrorDefinition& mirror, const MirrorSumma
   if (!summary.written_topics.empty())
     fmt::print(
         "\nThe source has records that were not copied before the promotion of {}.\n"
-        "A failover has lost these records, or producers still use the source. esctl mirror delete ends this check.\n",
+        "A failover has lost these records, or producers still use the source. esctl mirror delete ends this "
+        "check.\n",
         mirror_topics_text(summary.written_topics));
 }
 
@@ -440,7 +441,9 @@ Status finish_round_before_pause(MirrorClient& cluster, const std::string& name)
 }
 
 // Prints the offsets that a resync destroys, and returns them as JSON.
-Result<Json> preview_mirror_resync(const Options& options, const MirrorClient& cluster, const FoundMirror& mirror, const wire::DescribeMirrorsResponse::Topic& topic) {
+Result<Json> preview_mirror_resync(const Options& options, const MirrorClient& cluster,
+                                   const FoundMirror& mirror,
+                                   const wire::DescribeMirrorsResponse::Topic& topic) {
   PartitionSet partitions;
   for (std::int32_t i = 0; i < topic.partition_count; ++i) partitions.insert({std::string(topic.name), i});
   Session session = cluster.session();
@@ -457,10 +460,13 @@ Result<Json> preview_mirror_resync(const Options& options, const MirrorClient& c
     json.push(Json::object().set("partition", partition.index).set("first", first).set("end", end));
   }
   MirrorSummary summary = summarize_mirror(mirror, cluster.reports(mirror.definition.id).nodes);
-  std::erase_if(summary.problems, [&](const auto& each) { return each.topic != topic.name || !each.stopped; });
-  print_mirror_warning(options, fmt::format("A resync deletes these offsets of topic {} in this cluster:\n{}The mirror then copies "
-                                            "what the source has. Any other record is lost permanently.{}\n",
-                                            shown(topic.name), table.text(), mirror_item_lines(summary.problems, mirror_problem_text)));
+  std::erase_if(summary.problems,
+                [&](const auto& each) { return each.topic != topic.name || !each.stopped; });
+  print_mirror_warning(
+      options,
+      fmt::format("A resync deletes these offsets of topic {} in this cluster:\n{}The mirror then copies "
+                  "what the source has. Any other record is lost permanently.{}\n",
+                  shown(topic.name), table.text(), mirror_item_lines(summary.problems, mirror_problem_text)));
   return json;
 }
 

@@ -68,7 +68,7 @@ class ClusterView {
     if (change.reassigned || change.promoted) refresh();
     remember_changes(change, index);
     // Changing a user does not change its ACLs, so they need not be indexed again.
-    if (!change.users) changed_principals_.merge(change.principals);
+    if (change.acls) changed_principals_.merge(change.principals);
     if (change.quotas) ++quotas_version_;
     if (change.topic.empty())
       return {.topic = {},

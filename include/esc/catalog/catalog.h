@@ -36,6 +36,7 @@ struct CatalogChange {
   bool reassigned = false;  // partitions of any topic have changed their Raft group
   bool promoted = false;    // any topic may have been promoted
   bool users = false;
+  bool acls = false;
   std::set<std::string, std::less<>> principals{};  // principals whose ACLs or user account changed
   bool quotas = false;
   bool unknown = false;  // the command comes from a later release, so this catalog is no longer usable

@@ -258,8 +258,9 @@ void handle_copy_topics(Broker& broker, Request& request) {
     call->admin_requests.emplace_back(std::move(copy));
   }
   if (asked->complete_at_ms >= 0) {
-    call->admin_requests.emplace_back(catalog::ChangeMirror{
-        wire::MirrorAction::record_round, {.name = std::string(asked->mirror), .complete_at = asked->complete_at_ms}});
+    call->admin_requests.emplace_back(
+        catalog::ChangeMirror{wire::MirrorAction::record_round,
+                              {.name = std::string(asked->mirror), .complete_at = asked->complete_at_ms}});
   }
   submit_client_call(broker, std::move(call));
 }

@@ -78,7 +78,7 @@ struct DescribeMirrorsResponse {
   };
   struct Mirror {
     MirrorDefinition definition{};
-    Array<Topic> topics{};  // sorted by name; only following topics have partitions
+    Array<Topic> topics{};             // sorted by name; only following topics have partitions
     std::int64_t complete_at_ms = -1;  // as in catalog::Mirror
 
     static void describe(auto& field, auto& self) {
