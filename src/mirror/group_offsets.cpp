@@ -128,7 +128,9 @@ Task<Status> send_offsets(Cluster& local, const std::string& address, const wire
   for (std::size_t i = 0; i < request.groups.size(); ++i) {
     const auto code = static_cast<ErrorCode>(reply->message.results[i]);
     const auto item = items.find(request.groups[i].name);
-    if (client::passes(code) || code == ErrorCode::unknown_topic_id) co_return local.failure(code);
+    // With POLICY_VIOLATION (44), the coordinator knows a newer definition of the mirror.
+    if (client::passes(code) || code == ErrorCode::unknown_topic_id || code == ErrorCode::policy_violation)
+      co_return local.failure(code);
     // Only a group whose ACL the source has revoked is a copy without an item.
     const std::string name(request.groups[i].name);
     if (const ErrorCode hidden = source.at(name).code; code == ErrorCode::none && is_denied(hidden))

@@ -283,7 +283,7 @@ constexpr Copy::Limits kHealthySource{.catalog = Copy::failed_back, .epochs = 2,
 
 TEST(MirrorPartitionModel, a_copy_equals_its_source_until_it_stops_or_is_promoted) {
   scale_model::expect_no_violation(Copy{.limits = kSourceFaults}, 62'580);
-  scale_model::expect_no_violation(Copy{.limits = kPromotions}, 503'327);
+  scale_model::expect_no_violation(Copy{.limits = kPromotions}, 616'258);
 }
 
 TEST(MirrorPartitionModel, each_injected_bug_causes_its_violation) {

@@ -21,6 +21,7 @@ struct Rounds {
     number_not_compared,
     number_without_term,
     unchanged_offset_not_stored,
+    rejection_counts_as_stored,
     round_ignores_catalog,
     client_ignores_catalog,
     client_keeps_mirror_id
@@ -32,7 +33,7 @@ struct Rounds {
     u8 rounds = 0;  // the number of finished rounds
     u8 offset = 0;
     u8 watermark = 0;              // of Y
-    bool skips_unchanged = false;  // the previous round has got its response
+    bool skips_unchanged = false;  // the coordinator has accepted the previous round
   };
   struct Request {
     u8 number = 0;  // kRounds times the controller's term, plus the round, which counts from 1
@@ -118,7 +119,7 @@ struct Rounds {
           small(term * kRounds + controller.rounds + 1),
           bug == Bug::offset_not_capped ? controller.offset : std::min(controller.offset, x_copied)};
       steps.add("controller {} stores offset {}", term, request.offset)
-          .finish_round(term, true)
+          .finish_round(term, !views[0] || bug == Bug::rejection_counts_as_stored)
           .store(request, controller.skips_unchanged);
       steps.add("controller {} sends offset {}, which is delayed", term, request.offset)
           .finish_round(term, false)
@@ -126,8 +127,8 @@ struct Rounds {
     }
   }
 
-  Rounds& finish_round(int term, bool has_response) {
-    controllers[term] = {.rounds = small(controllers[term].rounds + 1), .skips_unchanged = has_response};
+  Rounds& finish_round(int term, bool is_stored) {
+    controllers[term] = {.rounds = small(controllers[term].rounds + 1), .skips_unchanged = is_stored};
     return *this;
   }
 
@@ -155,7 +156,7 @@ struct Rounds {
 };
 
 TEST(MirrorRoundsModel, a_consumer_group_skips_no_work_and_keeps_the_commits_of_clients) {
-  scale_model::expect_no_violation(Rounds(), 197'443);
+  scale_model::expect_no_violation(Rounds(), 814'206);
 }
 
 TEST(MirrorRoundsModel, each_injected_bug_causes_its_violation) {
@@ -168,6 +169,7 @@ TEST(MirrorRoundsModel, each_injected_bug_causes_its_violation) {
                                           {number_not_compared, Rounds::kOlderRound},
                                           {number_without_term, Rounds::kOlderRound},
                                           {unchanged_offset_not_stored, Rounds::kOlderRound},
+                                          {rejection_counts_as_stored, Rounds::kOlderRound},
                                           {round_ignores_catalog, Rounds::kLateRound},
                                           {client_ignores_catalog, Rounds::kEarlyCommit},
                                           {client_keeps_mirror_id, Rounds::kClientOverwritten}});

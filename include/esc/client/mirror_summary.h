@@ -75,7 +75,7 @@ struct MirrorSummary {
   std::vector<MirrorObstacle> not_copied;
   std::vector<std::string> setting_notes;
   std::vector<std::string> security_problems;  // the ACLs, quotas and users that cannot be copied
-  std::vector<std::string> written_topics;     // promoted topics to which clients still write in the source
+  std::vector<std::string> written_topics;     // promoted topics with uncopied records in the source
 };
 [[nodiscard]] MirrorSummary summarize_mirror(const DescribedMirror& mirror,
                                              std::span<const NodeMirrorReport> nodes);

@@ -97,13 +97,13 @@ struct MirrorProgressResponse {
     Array<Topic> topics{};
     Array<Problem> problems{};
     bool runs_rounds = false;  // true on the controller, which fills in the following fields
-    // The time at which the last finished round began, or -1 if this controller has finished none.
+    // The time at which the last finished round began, or -1 if none is known.
     std::int64_t complete_at_ms = -1;
     Round round{};                  // the latest round
-    Array<String> setting_notes{};  // describes the settings that were changed or skipped
+    Array<String> setting_notes{};  // describes the settings and entries that were changed or skipped
     // Describes the ACLs, quotas and users that the mirror should copy but cannot.
     Array<String> security_problems{};
-    // The cleanly promoted topics to which clients have since written in the source.
+    // The promoted topics for which the source has records that were not copied.
     Array<String> written_topics{};
 
     static void describe(auto& field, auto& self) {
