@@ -78,7 +78,7 @@ class MirrorGauges {
 
   void add_rounds(const client::MirrorReport& mirror) {
     set("esc_mirror_last_round_seconds",
-        "Unix time at which the last finished round began, or 0 if this controller has finished none.",
+        "Unix time at which the last finished round began, or 0 if none has finished.",
         std::max<std::int64_t>(mirror.complete_at_ms, 0) / 1000);
     set("esc_mirror_not_copied", "Topics and consumer groups that are not copied until an operator acts.",
         std::ranges::count(mirror.round.items, true, &wire::MirrorProgressResponse::Item::needs_operator));
