@@ -84,11 +84,14 @@ class Broker(Node):
 
 
 class KafkaCluster(Cluster):
-    """One broker, for the methods of Cluster that use only Kafka's protocol. A second listener accepts USER with SCRAM-SHA-512."""
+    """One broker, for the methods of Cluster that use only Kafka's protocol. A second listener accepts USER with SCRAM-SHA-512.
+
+    `more` adds or replaces settings of the broker. `users` maps the names of further users to their passwords.
+    """
 
     USER, PASSWORD = "ann", "secret-of-ann"
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, context: Context, more: dict[str, object] | None = None, users: dict[str, str] | None = None) -> None:
         super().__init__(context, nodes=0)
         broker = Broker(context.dir)
         self.nodes.append(broker)
@@ -104,7 +107,9 @@ class KafkaCluster(Cluster):
             "offsets.topic.replication.factor": 1, "offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0,
             "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1, "transaction.state.log.num.partitions": 1,
             "log.cleaner.backoff.ms": 200, "log.cleaner.dedupe.buffer.size": 4 << 20}
-        format_storage(broker.java, broker.config, settings, "--add-scram", f"SCRAM-SHA-512=[name={self.USER},password={self.PASSWORD}]")
+        passwords = {self.USER: self.PASSWORD} | (users or {})
+        format_storage(broker.java, broker.config, settings | (more or {}),
+                       *(f"--add-scram=SCRAM-SHA-512=[name={name},password={password}]" for name, password in passwords.items()))
 
     def start(self, timeout: int = 180) -> "KafkaCluster":
         self[1].start(timeout=timeout)
