@@ -271,7 +271,8 @@ def fail_over(steps: Procedure, old: Applications, new: Applications) -> list[Re
     standby.start(90)
     standby.await_preferred_leaders()
 
-    check("[y/N]" in steps.step("--force"), "the promotion asks for confirmation")
+    warning = steps.step("--force")
+    check("The last finished round began" in warning and "[y/N]" in warning, f"the promotion lacks the time or the confirmation: {warning}")
     eventually(lambda: all(min(offsets_of(standby, topic)) >= GAP for topic in TOPICS), what="each partition skips the gap")
     standby.settle()
     new.check_consumer_gets(unread + new.produce("on the standby"), "the records after the last copied commit")
