@@ -3,6 +3,7 @@
 from typing import Any
 
 from harness.cases import Context, check, check_equal, eventually, test
+from harness.cluster import Cluster
 from harness.esctl import Esctl
 from harness.mirrors import Mirror, Site, committed, scram, topics_of, try_commit
 from suites.logins import change, login_code
@@ -12,11 +13,11 @@ from suites.more_groups import restart
 AUTHENTICATION_FAILED = 58
 
 
-def administer(site: Site, *words: str) -> Any:
+def administer(site: Cluster, *words: str) -> Any:
     return Esctl(site.context).json(*words, "--socket", site[1].own_socket)
 
 
-def entries(site: Site, *kinds: str) -> list[Any]:
+def entries(site: Cluster, *kinds: str) -> list[Any]:
     return [administer(site, kind, "list") for kind in kinds]
 
 

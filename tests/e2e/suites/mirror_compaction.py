@@ -49,7 +49,8 @@ def compaction_that_the_source_turns_on_waits_for_the_promotion(context: Context
 def a_copy_that_may_have_missed_a_tombstone_is_reported_and_keeps_copying(context: Context) -> None:
     source, target = start(context)
     for topic, retention in (("brief", "100"), ("long", "86400000")):
-        source.create_topic(topic, 1, EAGER | {"cleanup.policy": "compact", "delete.retention.ms": retention, "message.timestamp.type": "LogAppendTime"})
+        settings = {"cleanup.policy": "compact", "delete.retention.ms": retention, "message.timestamp.type": "LogAppendTime"}
+        source.create_topic(topic, 1, EAGER | settings)
         send(source, topic, 0, [rec.Record(b"deleted", b"old")])
     mirror = Mirror(source, target).create()
     mirror.check_copy("brief", "long")

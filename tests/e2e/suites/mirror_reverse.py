@@ -21,14 +21,14 @@ def topics_continue_in_place_unless_the_old_cluster_has_more_records(context: Co
     forward.check_copy("equal", "ahead", "open", "recreated")
     forward.check_groups("billing")
     forward("promote", "--force", "--yes", "--gap", "1000")
+    for topic in ("equal", "ahead", "open"):
+        eventually(lambda topic=topic: min(offsets_of(new, topic)) >= 1010, what="the promotion reaches each partition")
+        write(new, topic, "during")
     send(old, "ahead", 1, numbered("lost", 3))
     unfinished = Transactor(old, "unfinished").init().send("open", [0], b"open")
     forward.await_report(lambda status: status["written_topics"] == ["ahead", "open"], "the later writes are reported")
     forward("delete")
 
-    for topic in ("equal", "ahead", "open"):
-        eventually(lambda topic=topic: min(offsets_of(new, topic)) >= 1010, what="the promotion reaches each partition")
-        write(new, topic, "during")
     check_equal([try_add_partitions(new, "equal", 3), try_delete_topic(new, "recreated")], [0, 0], "the changes of the topics")
     for topic in ("recreated", "added"):
         new.create_topic(topic, 1)
