@@ -43,7 +43,7 @@ function Details({ mirror, view }: { mirror: Mirror; view: ListView }) {
         <Table label="Topics" columns={columns} rows={mirror.topics} rowKey={({ name }) => name} empty={empty} server={{ view, total: mirror.found }} />
       </Panel>
       {mirror.setting_notes.length > 0 && (
-        <Panel title="Topic settings that differ from the source">
+        <Panel title="Differences from the source">
           <div className="padded" style={{ overflowWrap: 'anywhere' }}>
             <Lines lines={mirror.setting_notes} total={mirror.counts.setting_notes} />
           </div>

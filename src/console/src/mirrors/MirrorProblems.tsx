@@ -83,7 +83,7 @@ function CopyProblems({ mirror }: { mirror: Mirror }) {
       )}
       {counts.security_problems > 0 && (
         <Problem title={`ACLs, quotas and users that are not copied: ${count(counts.security_problems)}`}>
-          Correct the cause, or create them in this cluster before you promote the mirror.
+          Correct the cause. Until then, only a forced promotion works.
           <Lines lines={mirror.security_problems} total={counts.security_problems} />
         </Problem>
       )}
