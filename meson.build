@@ -1,5 +1,5 @@
 project('eventstreamcore', 'cpp',
-  version: '0.4.0-dev',
+  version: '0.5.0-dev',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: ['cpp_std=none', 'warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false'])
