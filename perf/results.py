@@ -79,17 +79,17 @@ class Table:
         """Adds each scenario, and its comparisons with its baseline and with the other build."""
         for scenario in scenarios:
             name, baseline = scenario.name, scenario.against
-            ratios, added, beside = (budgets.get(kind, {}).get(name, {}) for kind in ("ratios", "added", "beside"))
+            ratios, added = (budgets.get(kind, {}).get(name, {}) for kind in ("ratios", "added"))
             self.add_all(name, medians(rounds, name), budgets.get(name, {}), SHOWN)
             if baseline:
                 self.add_all(f"{name} : {baseline}", compare(rounds, name, baseline), ratios, AGAINST_BASELINE)
                 self.add_all(f"{name} - {baseline}", compare(rounds, name, baseline, operator.sub), added)
             if rounds and name + BESIDE in rounds[0]:
                 other = name + BESIDE
-                self.add_all(other, medians(rounds, other), {}, [key[:-4] for key in budgets.get(name, {}) | beside])
+                self.add_all(other, medians(rounds, other), {}, [key[:-4] for key in budgets.get(name, {})])
                 if baseline:
                     self.add_all(f"{other} : {baseline}{BESIDE}", compare(rounds, other, baseline + BESIDE), {}, [key[:-4] for key in ratios])
-                self.add_all(f"{name} : {other}", compare(rounds, name, other), beside, AGAINST_BUILD)
+                self.add_all(f"{name} : {other}", compare(rounds, name, other), {}, AGAINST_BUILD)
 
     def show(self) -> None:
         header = ("scenario", "metric", "measured", "target", "")

@@ -26,7 +26,6 @@ def log_in(servers: Servers, rights: str) -> Path:
         time.sleep(HEARD_S)
         servers.administrator = administrator
         servers.esctl("acl", "allow", "load", "produce", "--topic", "rights-*")
-    # This is the old name of kafka.authorization, because --beside may run an earlier release.
-    servers.esctl("config", "set", f"kafka.rights={rights}")
+    servers.esctl("config", "set", f"kafka.authorization={rights}")
     load: Path = servers.load
     return load

@@ -45,7 +45,6 @@ class Scenario:
     measure: Callable[[Servers, bool], Metrics] | None = None  # the second argument is `tls`
     apart: bool = False         # runs only if --only names it
     suite: str = ""             # runs only if --only names it or this suite
-    beside: bool = True         # False if the last release lacks a setting in `escd`
 
     def runs_on(self, nodes: int) -> bool:
         return not (self.clusters if nodes == 1 else self.single)
@@ -128,7 +127,7 @@ SCENARIOS = [
     Scenario("clients_idle_tls", "the same with TLS", [], escd=ROOMY, against="clients_idle", tls=True, measure=hold_idle, apart=True),
     Scenario("leader_killed", "a leader with 1,000 clients is killed", [], clusters=True, measure=kill_leader, apart=True),
     Scenario("leader_killed_tls", "the same with TLS", [], against="leader_killed", clusters=True, tls=True, measure=kill_leader, apart=True),
-    Scenario("replica_copy", "20,000 records/s while a node refills an empty disk", clusters=True, apart=True, beside=False, escd=ONE_CORE,
+    Scenario("replica_copy", "20,000 records/s while a node refills an empty disk", clusters=True, apart=True, escd=ONE_CORE,
              measure=partial(produce_during_copy, 9, ["--rate", "20000"])),
 
     Scenario("omb_fixed", "50,000 records/s, 100 partitions, 4 idempotent producers, 4 consumers", suite="omb",
@@ -159,7 +158,7 @@ SCENARIOS = [
              measure=partial(produce, 8, CONSUMED_PEAK)),
     Scenario("system_calls", "one replicated record in flight", suite="cost", escd=ONE_CORE, clusters=True, measure=count_system_calls),
     Scenario("flushes", "50 records/s", suite="cost", escd=ONE_CORE, clusters=True, measure=count_flushes),
-    Scenario("flushes_delayed", "the same with an idle watermark delay of 200 ms", suite="cost", clusters=True, beside=False,
+    Scenario("flushes_delayed", "the same with an idle watermark delay of 200 ms", suite="cost", clusters=True,
              escd=(*ONE_CORE, "--set", "tuning.wal.idle_watermark_delay_ms=200ms"), measure=count_flushes),
     Scenario("eight_cores", "10,000 records/s, 100 partitions, eight data cores", suite="cost", escd=EIGHT_CORES, profile="laptop",
              measure=partial(produce, 100, [*OMB, "--rate", "10000", "--connections", "8", "--consumers", "8"])),

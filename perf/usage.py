@@ -1,4 +1,4 @@
-"""Reads the resource usage of the nodes. Every source also works with release 0.3.0, so that two builds can be compared."""
+"""Reads the resource usage of the nodes. Every source also works with the last release, so that two builds can be compared."""
 
 import contextlib
 import os

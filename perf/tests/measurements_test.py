@@ -65,11 +65,10 @@ class Scenarios(unittest.TestCase):
         del single["mirror"]  # mirror_test.py covers the targets of perf/mirror
         for nodes, budgets in ((3, single.pop("nodes_3")), (1, single)):
             possible = [scenario for scenario in run.SCENARIOS if scenario.runs_on(nodes)]
-            ratios, added, beside = (budgets.pop(kind, {}) for kind in ("ratios", "added", "beside"))
+            ratios, added = (budgets.pop(kind, {}) for kind in ("ratios", "added"))
             self.assertLessEqual({*ratios, *added}, {scenario.name for scenario in possible if scenario.against})
-            self.assertLessEqual(set(beside), {scenario.name for scenario in possible if scenario.beside})
             self.assertLessEqual(set(budgets), {scenario.name for scenario in possible})
-            keys = [key for table in (budgets, ratios, added, beside) for limits in table.values() for key in limits]
+            keys = [key for table in (budgets, ratios, added) for limits in table.values() for key in limits]
             self.assertEqual([key for key in keys if not key.endswith(("_min", "_max"))], [])
 
     def test_comparisons_are_the_median_of_the_rounds(self) -> None:
@@ -79,20 +78,20 @@ class Scenarios(unittest.TestCase):
 
 
 class Targets(unittest.TestCase):
-    def verdicts(self, *rounds: dict[str, dict[str, float]]) -> dict[str, str]:
+    def rows(self, *rounds: dict[str, dict[str, float]]) -> dict[str, tuple[str, str]]:
+        """Returns the measurement and the verdict of each scenario."""
         table = results.Table()
-        table.add_scenarios([scenarios.Scenario("load", "")], list(rounds), {"load": {"cpu_max": 10}, "beside": {"load": {"cpu_max": 0.7}}})
-        return {row[0]: row[4] for row in table.rows if row[4]}
+        table.add_scenarios([scenarios.Scenario("load", "")], list(rounds), {"load": {"p99_us_max": 10}})
+        return {row[0]: (row[2], row[4]) for row in table.rows}
 
-    def test_ratios_to_a_release_are_checked_only_if_it_ran(self) -> None:
-        self.assertEqual(self.verdicts({"load": {"cpu": 8}}), {"load": "ok"})
-        self.assertEqual(self.verdicts({"load": {"cpu": 8}, "load_beside": {"cpu": 16}}), {"load": "ok", "load : load_beside": "ok"})
-        self.assertEqual(self.verdicts({"load": {"cpu": 8}, "load_beside": {"cpu": 9}}), {"load": "ok", "load : load_beside": "MISSED"})
+    def test_ratios_to_a_release_are_reported_only_if_it_ran(self) -> None:
+        self.assertEqual(self.rows({"load": {"p99_us": 8}}), {"load": ("8", "ok")})
+        self.assertEqual(self.rows({"load": {"p99_us": 8}, "load_beside": {"p99_us": 16}}),
+                         {"load": ("8", "ok"), "load_beside": ("16", ""), "load : load_beside": ("0.5", "")})
 
     def test_a_missing_measurement_misses_its_target(self) -> None:
-        self.assertEqual(self.verdicts(), {"load": "MISSED"})
-        self.assertEqual(self.verdicts({"load": {"cpu": 1}, "load_beside": {"cpu": 9}}, {"load": {}, "load_beside": {"cpu": 9}}),
-                         {"load": "MISSED", "load : load_beside": "MISSED"})
+        self.assertEqual(self.rows(), {"load": ("-", "MISSED")})
+        self.assertEqual(self.rows({"load": {"p99_us": 1}}, {"load": {}}), {"load": ("-", "MISSED")})
 
 
 class Usage(unittest.TestCase):
