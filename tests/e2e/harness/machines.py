@@ -13,7 +13,7 @@ import sys
 from pathlib import Path
 
 from .cases import Context, Skip
-from .programs import ROOT, released
+from .programs import LAST_RELEASE, ROOT, released
 
 sys.path.insert(0, str(ROOT / "tools" / "package"))
 import machine  # noqa: E402
@@ -115,14 +115,14 @@ class Server:
 
 
 def package_of_the_last_release(context: Context, package: Path) -> Path:
-    """Release 0.1.0 had none: its programs in the place of today's, with the library that they need."""
+    """Returns a copy of the package that has the programs and the version of the last release."""
     programs, directory = released(), context.dir / "released"
     machine.output("dpkg-deb", "--raw-extract", package, directory)
     for program in ("escd", "esctl"):
         shutil.copy(programs / program, directory / "usr" / "bin")
     control = directory / "DEBIAN" / "control"
-    lines = ["Version: 0.1.0" if line.startswith("Version: ") else line for line in control.read_text().splitlines()]
+    lines = [f"Version: {LAST_RELEASE}" if line.startswith("Version: ") else line for line in control.read_text().splitlines()]
     control.write_text("\n".join(lines) + "\n")
-    target = context.dir / "escd_0.1.0.deb"
+    target = context.dir / f"escd_{LAST_RELEASE}.deb"
     machine.output("dpkg-deb", "-Znone", "--build", directory, target)
     return target

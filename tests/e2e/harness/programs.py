@@ -6,6 +6,7 @@ from pathlib import Path
 from .cases import Skip
 
 ROOT = Path(__file__).resolve().parent.parent.parent.parent
+LAST_RELEASE = "0.4.0"
 PINNED = ROOT / "build" / "pinned"
 OLDER_JAVA = "3.9.1"
 
@@ -53,10 +54,10 @@ def go_program(name: str) -> list[str]:
     return [str(install("go") / name)]
 
 
-def released(version: str = "0.1.0") -> Path:
-    """The directory with escd and esctl of a release."""
-    variant = f"released-{version}"
+def released() -> Path:
+    """Returns the directory with escd and esctl of the last release."""
+    variant = f"released-{LAST_RELEASE}"
     programs = ROOT / "build" / variant
     if not (programs / "escd").exists():
-        raise Skip(f"release {version} is not built: tools/build {variant}")
+        raise Skip(f"release {LAST_RELEASE} is not built: tools/build {variant}")
     return programs

@@ -19,7 +19,7 @@ from .groups import Member
 from .secure import make_certificate
 
 BUNDLE = ("debug", "bundle")
-RECENT_FILES = {"server.log", "metrics.txt", "history.json", "clients.json", "slow-requests.json"}  # release 0.3.0 supplies none of them
+RECENT_FILES = {"server.log", "metrics.txt", "history.json", "clients.json", "slow-requests.json"}
 
 
 def extract(bundle: bytes) -> dict[str, Any]:

@@ -80,11 +80,11 @@ def produce_during(fault: contextlib.AbstractContextManager[None], client: RawCl
     client.receive()
 
 
-def add_60000_producer_states(client: RawClient) -> None:
-    """The topic other must have 100 partitions."""
+def add_60000_producer_states(client: RawClient, step: int = 1) -> None:
+    """The topic other must have 100 times `step` partitions, of which 100 get the states."""
     for producer in range(600):
         batch = batch_of([b"x"], producer_id=producer, producer_epoch=0, base_sequence=0)
-        topic = {"name": "other", "partitions": [{"index": index, "records": batch} for index in range(100)]}
+        topic = {"name": "other", "partitions": [{"index": index * step, "records": batch} for index in range(100)]}
         answer = client.call("Produce", 9, {"acks": -1, "timeout_ms": 60_000, "topics": [topic]})
         check_equal({each["error_code"] for each in answer["topics"][0]["partitions"]}, {0}, "produce")
 
@@ -191,7 +191,7 @@ def a_large_compressed_batch(context: Context) -> None:
 
 @test(timeout=240)
 def an_incremental_checkpoint_appears_in_timelines(context: Context) -> None:
-    """It rarely makes a request slow. The suite upgrade tests the checkpoints of feature level 3, which do."""
+    """It rarely makes a request slow. The suite upgrade_features tests the checkpoints of feature level 3, which do."""
     server, client = start(context, "--set", "tuning.checkpoint.interval_ms=100", partitions=100)
     add_60000_producer_states(client)
 

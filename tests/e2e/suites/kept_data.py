@@ -1,37 +1,35 @@
-"""Data directories that releases have left, in tests/data: this one opens each, finds everything, and goes on with it."""
+"""The current build opens each archive of data directories in tests/data, finds all of its contents, and continues with them."""
 
-from harness import history
-from harness.cases import Context, check, check_equal, test
-from harness.kept import DATA, Kept
-from harness.server import run_to_end
+import re
 
+from harness.archives import DATA, Archive
+from harness.cases import Context, test
 
-def opens(context: Context, name: str) -> None:
-    archives = sorted(DATA.glob(f"*/{name}.tar.xz"))
-    check(archives, f"there is nothing in {DATA}")
-    for archive in archives:
-        release = archive.parent.name
-        kept = Kept(context, archive)
-        kept.start()
-        kept.check()
-        # Upgraded for good, where it is older; then from what this release has written itself.
-        said = run_to_end(context.esctl, "--bootstrap", kept.cluster.bootstrap, "cluster", "upgrade", "--finalize")
-        check_equal(said[0], 0, f"{release}: esctl cluster upgrade --finalize: {said[2]}")
-        kept.told.append(history.write(kept.cluster, "now"))
-        kept.cluster.stop_all()
-        kept.start()
-        kept.check()
-        kept.cluster.stop_all()
-        kept.cluster.check_equal_logs(but_for=[".table"])
-        kept.remove()
-    context.note(f"of releases {', '.join(archive.parent.name for archive in archives)}")
+CONFIGURATIONS = ("printed-config", "secured")  # suites/kept_config.py tests these
 
 
-@test(timeout=240)
-def every_cluster_is_opened(context: Context) -> None:
-    opens(context, "cluster")
+def open_and_continue(context: Context, name: str) -> None:
+    archive = Archive(context, name)
+    cluster = archive.start()
+    archive.verify()
+    archive.finalize()
+    archive.history.write("now")
+    archive.resume()
+    cluster.stop_all()
+    archive.start()  # from the checkpoints of the current build
+    archive.verify()
+    cluster.stop_all()
+    cluster.check_equal_replicas()
 
 
-@test(timeout=240)
-def every_single_node_is_opened(context: Context) -> None:
-    opens(context, "single")
+def register(name: str) -> None:
+    def run(context: Context) -> None:
+        open_and_continue(context, name)
+
+    run.__name__ = re.sub(r"\W", "_", name)
+    test(timeout=240)(run)
+
+
+for path in sorted(DATA.glob("*/*.tar.xz")):
+    if not path.name.startswith(CONFIGURATIONS):
+        register(str(path.relative_to(DATA)).removesuffix(".tar.xz"))

@@ -11,7 +11,8 @@ from pathlib import Path
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.machines import USER, Servers, machine, needs, package_of_the_last_release
 from harness.pages import Block, commands
-from suites.upgrade import LEVEL
+from harness.programs import LAST_RELEASE
+from suites.upgrade_features import LEVEL
 
 PAGES = ("docs/install.md", "docs/reference/security.md", "docs/operations.md")  # followed in this order
 SECURITY = "docs/security.md"
@@ -54,7 +55,7 @@ class Operator:
                 log = server.machine.shell("journalctl --no-pager --unit=escd --lines=20 || true")
                 raise AssertionError(f"{block.place} on events-{number}: {error}\n{log}") from None
 
-    def follow(self, section: str, steps: int | None = None, unknown: str | tuple[str, ...] = "nothing", pages: tuple[str, ...] = PAGES) -> None:
+    def follow(self, section: str, steps: int | None = None, unknown: str = "nothing", pages: tuple[str, ...] = PAGES) -> None:
         """Runs the commands of a section, except the lines that begin with `unknown`."""
         blocks = [block for page in pages for block in commands(page) if block.section == section]
         check(len({block.page for block in blocks}) == 1, f"exactly one of {pages} must have commands under {section!r}")
@@ -88,7 +89,7 @@ class Operator:
 
     def has_the_last_release(self) -> None:
         self.start_fresh((1, 2, 3), self.old_package)
-        self.follow(CLUSTER, unknown=("sudo escd doctor", "default_replication_factor"))
+        self.follow(CLUSTER)
         self.write()
         for server in self.servers.up.values():
             server.put(self.old_package, "old")
@@ -171,7 +172,7 @@ class Operator:
     def releases(self) -> set[str]:
         """The versions of the running processes, which can differ from the installed ones."""
         program = "/proc/$(systemctl show --property=MainPID --value escd)/exe"
-        return {server.machine.shell(f"{program} --version").split()[1] for server in self.servers.up.values()}
+        return {server.machine.shell(f"{program} --version").split()[1].removesuffix("-dev") for server in self.servers.up.values()}
 
 
 BEFORE: dict[str, Callable[[Operator], None]] = {
@@ -189,7 +190,7 @@ BEFORE: dict[str, Callable[[Operator], None]] = {
 # Checked in addition to the records.
 RESULTS: dict[str, tuple[Callable[[Operator], object], object]] = {
     DECOMMISSION: (Operator.voters, [1, 2]),
-    "Roll back": (Operator.releases, {"0.1.0"}),
+    "Roll back": (Operator.releases, {LAST_RELEASE}),
     "Finalize the upgrade": (Operator.level, LEVEL),
     "Replace a node": (Operator.voters, [1, 2, 4]),
     "Add nodes": (lambda operator: json.loads(operator.ask("balance"))["state"], "balanced"),

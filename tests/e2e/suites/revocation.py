@@ -8,13 +8,13 @@ from suites.console_logins import CONSOLE, PASSWORDS, start
 from suites.logins import MECHANISMS, change, esctl, properties, run
 
 
-def check_new_password_ends_the_old(context: Context, server: Escd) -> None:
-    """The administrator `root` and the user `ann` exist, both with the password `old`."""
+def check_new_password_ends_the_old(context: Context, server: Escd, user: str, old: str) -> None:
+    """Changes the password of the user to `new`. The administrator `root` has the password `old`."""
     run([*kafka_tool("ConfigCommand"), "--bootstrap-server", server.bootstrap, "--command-config", properties(context, "root", "old"),
-         "--entity-type", "users", "--entity-name", "ann", "--alter", "--add-config", "SCRAM-SHA-512=[password=new]"])
+         "--entity-type", "users", "--entity-name", user, "--alter", "--add-config", "SCRAM-SHA-512=[password=new]"])
     for mechanism in MECHANISMS:
-        for password in ("old", "new"):
-            esctl(context, "--bootstrap", server.bootstrap, "--command-config", properties(context, "ann", password, mechanism), "topic", "list",
+        for password in (old, "new"):
+            esctl(context, "--bootstrap", server.bootstrap, "--command-config", properties(context, user, password, mechanism), "topic", "list",
                   succeeds=password == "new" and mechanism != "SCRAM-SHA-256")
 
 
@@ -23,7 +23,7 @@ def kafka_configs_ends_a_password_of_esctl_for_all_mechanisms(context: Context) 
     server = context.start("--set", "kafka.login=true", "--set", "admin.listen=127.0.0.1:0")
     change(server, context, "create", "root", "--administrator", password="old")
     change(server, context, "create", "ann", password="old")
-    check_new_password_ends_the_old(context, server)
+    check_new_password_ends_the_old(context, server, "ann", "old")
     check_equal([Web(web_port(server), login=("ann", password)).ask("GET", "/topics").status for password in ("old", "new")], [401, 200], "HTTP")
 
 

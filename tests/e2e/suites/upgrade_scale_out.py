@@ -1,23 +1,23 @@
-"""A cluster of each release is upgraded, gets three more nodes, and loses two of its first nodes."""
+"""The archived cluster of an old feature level is finalized under load, gets more nodes, and moves its data to them."""
 
-from harness import history
+from harness.archives import Archive
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.esctl import FAILURE, Esctl
-from harness.programs import released
-from suites.moves import operator
+from suites.more_groups import join, restart
+from suites.moves import move, operator
 from suites.scale_out import add, balanced_groups
-from suites.upgrade import Traffic, replace, start_with
+from suites.upgrade_traffic import Traffic
 
 
-def upgrade_and_scale_out(context: Context, version: str) -> None:
-    cluster = start_with(context, released(version))
+def upgrade_and_scale_out(context: Context, release: str) -> None:
+    """The cluster gets three more nodes, and loses two of its first nodes."""
+    archive = Archive(context, f"{release}/cluster")
+    cluster = archive.start()
     traffic = Traffic(cluster)
-    contents = history.write(cluster, "old")
-    for node in cluster.nodes:
-        replace(context, cluster, node, context.build_dir, traffic)
     esctl = operator(context, cluster)
     esctl.fails(FAILURE, "esctl cluster upgrade --finalize", "balance", "--replicas", "3")
-    esctl("cluster", "upgrade", "--finalize")
+    archive.finalize()
+    traffic.goes_on("after the finalization")
     check_equal(esctl.json("balance")["replication_factor"], None, "the replication factor of a released configuration")
     esctl("balance", "--replicas", "3")
     for _ in range(3):
@@ -28,7 +28,7 @@ def upgrade_and_scale_out(context: Context, version: str) -> None:
     check_equal({len(group["nodes"]) for group in groups if group["partitions"] > 0}, {3}, "the replicas of the partitions")
     check(all(node["partitions"] > 0 for node in esctl.json("balance")["nodes"]), "every node has partitions")
     traffic.goes_on("on six nodes")
-    history.check_contents(cluster, contents)
+    archive.history.verify()
 
     esctl = Esctl(context, "--bootstrap", cluster.bootstrap)
     for number in (2, 3):
@@ -37,20 +37,36 @@ def upgrade_and_scale_out(context: Context, version: str) -> None:
     for number in (2, 3):
         check_equal(cluster[number].stop(), 0, f"exit code of node {number}")
     traffic.goes_on("on four nodes")
-    history.check_contents(cluster, contents)
+    archive.resume()
+    archive.history.verify()
     traffic.finish()
 
 
 @test(timeout=600)
-def a_cluster_of_the_first_release_scales_out(context: Context) -> None:
+def a_cluster_of_release_0_1_0_scales_out(context: Context) -> None:
     upgrade_and_scale_out(context, "0.1.0")
 
 
-@test(timeout=600)
-def a_cluster_of_the_second_release_scales_out(context: Context) -> None:
+@test(timeout=600, turns=4)
+def a_cluster_of_release_0_2_0_scales_out(context: Context) -> None:
     upgrade_and_scale_out(context, "0.2.0")
 
 
-@test(timeout=600)
-def a_cluster_of_the_last_release_scales_out(context: Context) -> None:
+@test(timeout=600, turns=4)
+def a_cluster_of_release_0_3_0_scales_out(context: Context) -> None:
     upgrade_and_scale_out(context, "0.3.0")
+
+
+@test(timeout=300)
+def data_of_release_0_3_0_moves_to_a_new_node(context: Context) -> None:
+    archive = Archive(context, "0.3.0/cluster")
+    cluster = archive.start()
+    join(context, cluster)
+    esctl = operator(context, cluster)
+    esctl.fails(FAILURE, "esctl cluster upgrade --finalize", "cluster", "move", "1", "4,2,3")
+    archive.finalize()
+    move(cluster, esctl, 1, 4, 2, 3)
+    move(cluster, esctl, 1, 1, 4, 2)
+    move(cluster, esctl, 0, 4, 3, 2)
+    restart(cluster[1])
+    archive.history.verify()

@@ -1,21 +1,13 @@
-"""Everything that a cluster stores, of every kind: written once, and found again by other releases.
-
-`write` makes topics whose names begin with `name` and returns, in JSON, what a client sees of them and how batches that come
-again are answered; `check` demands the same. Nodes that are upgraded (suites/upgrade.py) and the data directories of each
-release (tests/data) are judged by it. What is added here is in the next directory that tests/data/make writes.
-"""
+"""Topics with their records, settings, idempotent producers and event ids."""
 
 import random
 from typing import Any
 
-from . import records as rec
-from .cases import check, check_equal, eventually
-from .cluster import Cluster
-from .protocol import RawClient
-from .server import run_to_end
-from .transactions import Reader, Transactor, transaction_version
-
-Contents = dict[str, Any]
+from .. import records as rec
+from ..cases import check, check_equal, eventually
+from ..cluster import Cluster
+from ..protocol import RawClient
+from .common import MOVING, Contents
 
 # Every setting of release 0.1.0, none as it is by default where there is a choice.
 SETTINGS = {
@@ -28,12 +20,7 @@ SETTINGS = {
 CORRECTED = {"remote.copy.lag.bytes"}  # keys of which a release has told another default than Kafka does
 COMPACTED = {"cleanup.policy": "compact", "segment.bytes": "16384", "min.cleanable.dirty.ratio": "0.01"}
 EVENTS = {"dedup.window.ms": "86400000", "retention.ms": "-1"}
-PASSWORD = "open sesame"
-SASL_AUTHENTICATE = 36
-MOVING = (3, 5, 6, 7, 14, 15, 16, 19)  # the topic is not known here yet, leaders and coordinators change
 
-
-# ---- what is asked
 
 def send(cluster: Cluster, topic: str, batch: bytes) -> list[int]:
     """Error code and base offset, -1 where nothing stands."""
@@ -102,29 +89,6 @@ def error_of(cluster: Cluster, topic: str) -> int:
     return code
 
 
-def call_coordinator(cluster: Cluster, group: str, api: str, version: int, body: dict[str, Any]) -> Any:
-    """The part of its answer for the one partition that is asked about."""
-    def ask(client: RawClient) -> Any:
-        where = client.call("FindCoordinator", 4, {"coordinator_keys": [group]})["coordinators"][0]
-        if where["error_code"] != 0:
-            return None
-        with RawClient(where["port"], 5, where["host"]) as direct:
-            answer = direct.call(api, version, {"group_id": group, **body})
-        if answer.get("error_code", 0) in MOVING:
-            return None
-        part = answer["topics"][0]["partitions"][0]
-        return None if part["error_code"] in MOVING else part
-
-    return cluster.ask(ask)
-
-
-def offset_of(cluster: Cluster, group: str, topic: str) -> list[Any]:
-    part = call_coordinator(cluster, group, "OffsetFetch", 7, {"topics": [{"name": topic, "partitions": [0]}]})
-    return [part["offset"], part["metadata"]]
-
-
-# ---- what is written
-
 def write_records(cluster: Cluster, topic: str) -> None:
     """Keys, values, headers and times of all kinds, in every codec."""
     cluster.create_topic(topic, 1, {"retention.ms": "-1"})
@@ -191,45 +155,6 @@ def write_events(cluster: Cluster, topic: str) -> list[Any]:
             for again, first in ((events[1:3], 1), (events[4:], 4), (events, 0))]
 
 
-def create_user(cluster: Cluster, name: str) -> str:
-    """Empty, or why not. By a node's own socket, where everybody is an administrator."""
-    file = cluster.context.dir / "password"
-    file.write_text(f"{PASSWORD}\n")
-    command = ("user", "--socket", cluster.alive()[0].own_socket, "create", name, "--password-file", str(file))
-    code, _, errors = run_to_end(cluster.context.esctl, *command)
-    return "" if code == 0 else str(errors)
-
-
-def write_users(cluster: Cluster, name: str) -> dict[str, str]:
-    """With their passwords. None where the release, or the cluster's level, has none."""
-    with cluster.alive()[0].connect() as client:
-        if SASL_AUTHENTICATE not in {api["key"] for api in client.call("ApiVersions", 0)["apis"]}:
-            return {}
-    refusal = create_user(cluster, name)
-    check(not refusal or "esctl cluster upgrade --finalize" in refusal, f"no user can be created: {refusal}")
-    return {} if refusal else {name: PASSWORD}
-
-
-def write_transactions(cluster: Cluster, name: str) -> dict[str, list[int]]:
-    """Producer and epoch of an id that has committed and aborted. None where the release, or the cluster's level, has no transactions."""
-    if transaction_version(cluster.alive()[0]) == 0:
-        return {}
-    cluster.create_topic(name, 1, {"retention.ms": "-1"})
-    writer = Transactor(cluster, name).init()
-    writer.send(name, [0], b"committed").offset(name, name, 1).commit()
-    writer.send(name, [0], b"aborted").offset(name, name, 2).abort()
-    Reader(cluster).await_stable(name, 0)
-    return {name: [writer.producer, writer.epoch]}
-
-
-def check_transactions(cluster: Cluster, name: str, producer: int, epoch: int) -> None:
-    reader = Reader(cluster)
-    reader.check_ends_as(name, [0], b"committed")
-    check_equal(reader.stable_offset(name, name), 1, f"{name}: the offset of the transaction that committed")
-    heir = Transactor(cluster, name).init()
-    check(heir.producer == producer and heir.epoch > epoch, f"{name}: producer {heir.producer}, epoch {heir.epoch} after {producer}, {epoch}")
-
-
 def write(cluster: Cluster, name: str) -> Contents:
     topics = {kind: f"{name}.{kind}" for kind in ("records", "trimmed", "set", "table", "producer", "events", "gone")}
     write_records(cluster, topics["records"])
@@ -242,27 +167,20 @@ def write(cluster: Cluster, name: str) -> Contents:
     cluster.create_topic(topics["gone"], 1)
     cluster.ask(lambda client: client.delete_topic(topics["gone"])["error_code"] in (0, 3) or None)
     eventually(lambda: error_of(cluster, topics["gone"]) == 3, what="a deleted topic is gone")
-    groups = {f"{name}.group-{n}": [n + 1, f"half of {n}"] for n in range(3)}
-    for group, (offset, note) in groups.items():
-        part = call_coordinator(cluster, group, "OffsetCommit", 7, {"generation_id": -1, "member_id": "", "topics": [
-            {"name": topics["records"], "partitions": [{"index": 0, "offset": offset, "leader_epoch": -1, "metadata": note}]}]})
-        check_equal(part["error_code"], 0, "a committed offset")
     kept = [topics[kind] for kind in ("records", "trimmed", "set", "producer", "events")]
     found: Contents = {
         "records": {topic: lines_of(cluster, topic) for topic in kept},
         "tables": {topics["table"]: table_of(cluster, topics["table"])},
         "settings": {topic: settings_of(cluster, topic) for topic in topics.values() if topic != topics["gone"]},
-        "offsets": [[group, topics["records"], said] for group, said in groups.items()],
-        "repeats": repeats, "gone": [topics["gone"]], "users": write_users(cluster, f"{name}.user"),
-        "transactions": write_transactions(cluster, f"{name}.transactions")}
+        "repeats": repeats, "gone": [topics["gone"]]}
     for key, value in SETTINGS.items():
         check_equal(found["settings"][topics["set"]][key], insync if key == "min.insync.replicas" else value, f"{key} as it was set")
     check(len(found["records"][topics["records"]]) == 3 * len(rec.CODECS) and len(found["tables"][topics["table"]]) == 13, "all is there")
     return found
 
 
-def check_contents(cluster: Cluster, contents: Contents) -> None:
-    """Everything is there, nothing has come to it, and what comes again is known."""
+def verify(cluster: Cluster, contents: Contents) -> None:
+    """Checks that no record is missing or new, and that the cluster recognizes repeated batches."""
     for topic, batch, answer in contents["repeats"]:
         check_equal(send(cluster, topic, bytes.fromhex(batch)), answer, f"{topic}: a batch that comes again")
     for topic, lines in contents["records"].items():
@@ -275,11 +193,5 @@ def check_contents(cluster: Cluster, contents: Contents) -> None:
         check(known >= SETTINGS.keys(), f"{topic}: settings are missing: {now}")
         changed = {key: (settings[key], now[key]) for key in known if now[key] != settings[key]}
         check_equal(changed, {}, f"{topic}: settings that were, and are")
-    for group, topic, said in contents["offsets"]:
-        check_equal(offset_of(cluster, group, topic), said, f"{group}: committed offset")
-    for user, password in contents.get("users", {}).items():  # of a release that had none
-        cluster.ask(lambda client, user=user, password=password: client.log_in(user, password) == 0 or None)
-    for name, (producer, epoch) in contents.get("transactions", {}).items():
-        check_transactions(cluster, name, producer, epoch)
     for topic in contents["gone"]:
         check_equal(error_of(cluster, topic), 3, f"{topic}, which was deleted")
