@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "esc/base/prng.h"
 
@@ -115,9 +116,12 @@ Nanos choose_growth(const Scenario& s, Prng prng) {
   return prng.between(200, 2500) * kMillisecond;
 }
 
-// The disks of a majority are lost for good. As with those of a minority, who is out must not count.
+// Chooses when a majority loses its disks. These seeds have no membership changes, for the reason given at
+// choose_operator. They have no growth either, because a node that was once alone is a majority by itself if
+// it returns with its old data.
 Nanos choose_forced_start(const Scenario& s, Prng prng) {
-  if (s.nodes < 3 || s.nodes_change || !prng.chance(1, 8)) return 0;
+  if (s.nodes < 3) return 0;
+  std::ignore = prng.next();  // the regression seeds depend on the second value
   return prng.between(500, 3000) * kMillisecond;
 }
 
@@ -327,7 +331,7 @@ Scenario basic_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   Prng prng = Prng(seed).fork(1);
   Scenario s;
   const std::uint64_t draw = prng.below(16);
-  const std::uint32_t drawn = draw == 0 ? 1 : draw == 1 ? 5 : 3;
+  const std::uint32_t drawn = draw == 0 && age != Age::forced ? 1 : draw == 1 ? 5 : 3;
   s.nodes = nodes == 0 ? drawn : nodes;
   choose_sizes(s, prng);
   choose_timing(s, prng);
@@ -354,7 +358,7 @@ Scenario basic_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
   s.rot_every = plain ? 0 : choose_rot(s, Prng(seed).fork(12));
   if (age == Age::sound) s.rot_every = 0;
   if (plain || age == Age::sound) return s;
-  s.nodes_change = choose_operator(s, Prng(seed).fork(13));
+  s.nodes_change = age != Age::forced && choose_operator(s, Prng(seed).fork(13));
   bound_work(s, Prng(seed).fork(14));
   if (age == Age::steady) return s;
   s.topic_changes = Prng(seed).fork(15).chance(1, 4);
@@ -376,10 +380,11 @@ Scenario basic_scenario(std::uint64_t seed, std::uint32_t nodes, Age age) {
     choose_security(s, Prng(seed).fork(28));
     return s;
   }
-  s.grows_after = choose_growth(s, Prng(seed).fork(23));
-  // A node that was alone is a majority by itself: with its old data it must not come back after a forced
-  // start.
-  if (age == Age::forced && s.grows_after == 0) s.forced_after = choose_forced_start(s, Prng(seed).fork(24));
+  if (age == Age::forced) {
+    s.forced_after = choose_forced_start(s, Prng(seed).fork(24));
+  } else {
+    s.grows_after = choose_growth(s, Prng(seed).fork(23));
+  }
   if (s.grows_after > 0 || s.forced_after > 0) let_learners_catch_up(s, 4);
   if (age == Age::forced || age == Age::fresh) return s;
   choose_surroundings(s, Prng(seed).fork(26));
