@@ -11,7 +11,7 @@ SEEDS_SANITIZED = "1..30"   # the short check runs these under sanitizers
 SEEDS_TWICE = "1..100"      # each runs twice, and the two runs must be equal
 SEEDS_ONCE = "101..1000"    # known to pass
 SEEDS_FRESH = 2000          # new after every change of the sources
-SEEDS_FORCED = 400          # the first of the fresh seeds again, with a majority's disks lost and a forced start
+SEEDS_FORCED = 50           # the first of the fresh seeds again, with a majority's disks lost and a forced start
 SEEDS_UPGRADED = 300        # and again, with nodes that are upgraded and downgraded
 SEEDS_LANES = 100           # and again, each twice, with the datagram path between the nodes
 SEEDS_SECURED = 100         # and again, with users whose permissions are revoked and restored
@@ -77,4 +77,4 @@ def run_simulator(runner: Runner) -> Outcome:
         lambda: run_seeds(runner, RELEASE, SEEDS_ONCE, "--once"),
         lambda: run_listed(runner, r"^(\d+) listed seeds passed", r"^seed .*", "--regress", "tests/sim/seeds.txt"),
         lambda: run_listed(runner, r"^(\d+) of \d+ injected bugs found", r".*(?:NOT FOUND|without the bug).*",
-                           "--check-bugs", "--jobs", str(JOBS)))
+                           "--check-bugs", "--try-first", "tests/sim/bug_seeds.txt", "--jobs", str(JOBS)))

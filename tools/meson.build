@@ -29,7 +29,7 @@ esctl_sources += files(
   'esctl/wal_verdict.cpp')
 
 escsim_library_sources = files(
-  'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/consumer_session.cpp',
+  'escsim/bug_search.cpp', 'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/consumer_session.cpp',
   'escsim/retention_producer.cpp', 'escsim/event_producer.cpp', 'escsim/seed_runner.cpp', 'escsim/faults.cpp',
   'escsim/committed_reader.cpp', 'escsim/forced_start.cpp', 'escsim/jobs.cpp', 'escsim/ledger.cpp', 'escsim/mover.cpp',
   'escsim/transactional_calls.cpp',
@@ -42,7 +42,7 @@ escsim_library_sources = files(
 # The simulator is a library, which escsim and tests/failover both link.
 escsim_needs = [libraries['shard'], libraries['sim'], libraries['client'], libraries['mirror'], build_commit, dep_fmt, threads]
 escsim_library = declare_dependency(
-  link_with: static_library('escsim', escsim_library_sources, dependencies: escsim_needs),
+  link_with: static_library('escsim', escsim_library_sources, dependencies: escsim_needs, override_options: quickly_built),
   include_directories: include_directories('escsim'), dependencies: escsim_needs)
 escsim_sources = files('escsim/main.cpp')
 

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <string>
 
+#include "bug_search.h"
 #include "esc/app/build_info.h"
 #include "injected_bugs.h"
 #include "seed_runner.h"
@@ -22,6 +23,7 @@ namespace {
 struct Options {
   std::string seeds;
   std::string list;
+  std::string bug_seeds;
   std::uint64_t seed = 0;
   bool one = false;
   FarmOptions farm;
@@ -81,6 +83,9 @@ int run(int argc, char** argv) {
   app.add_flag("--list-bugs", options.list_injected_bugs, "List the bugs that can be injected");
   app.add_flag("--check-bugs", options.check_injected_bugs,
                "Check that the simulator finds every injected bug, or only the one named by --inject");
+  app.add_option("--try-first", options.bug_seeds,
+                 "With --check-bugs, first try the seeds in this saved output of an earlier run")
+      ->check(CLI::ExistingFile);
   app.add_option("--stop-after", options.farm.seconds_max, "Stop after this many seconds of real time");
   for (const AgeName& age : kAges) {
     app.add_flag_callback(
@@ -107,7 +112,7 @@ int run(int argc, char** argv) {
     options.farm.simulation.surround = injected_bug->surround;
     options.farm.simulation.transactions |= injected_bug->transactions;
   }
-  if (options.check_injected_bugs) return check_injected_bugs(options.farm);
+  if (options.check_injected_bugs) return check_injected_bugs(options.farm, options.bug_seeds);
   if (!options.list.empty()) return run_list(options.list, options.farm);
   if (options.one) return replay(options);
   if (options.seeds.empty() || !parse_range(options.seeds, options.farm)) {

@@ -270,41 +270,6 @@ int run_list(const std::string& path, const FarmOptions& options) {
   return failed == 0 && passed > 0 ? 0 : 1;
 }
 
-int check_injected_bugs(const FarmOptions& options) {
-  int missed = 0;
-  int demanded = 0;
-  for (const InjectedBug& injected_bug : injected_bugs()) {
-    if (options.simulation.injected_bug != nullptr && options.simulation.injected_bug != &injected_bug)
-      continue;
-    ++demanded;
-    FarmOptions farm = options;
-    farm.first = 1;
-    farm.last = injected_bug.seeds;
-    farm.once = farm.quiet = true;
-    farm.keep_going = false;
-    farm.evaluate = true;
-    farm.simulation.injected_bug = &injected_bug;
-    farm.simulation.surround = injected_bug.surround;
-    farm.simulation.age = injected_bug.age;
-    farm.simulation.transactions = injected_bug.transactions;
-    if (injected_bug.nodes > 0) farm.simulation.nodes = injected_bug.nodes;
-    const FarmResult found = run_seeds(farm);
-    farm.evaluate = false;
-    farm.first = farm.last = found.first_failed;
-    farm.simulation.injected_bug = nullptr;
-    const bool clean = found.failed > 0 && run_seeds(farm).failed == 0;
-    if (!clean) ++missed;
-    fmt::print("{:<28} {} {}\n", injected_bug.name,
-               found.failed == 0 ? fmt::format("NOT FOUND in {} seeds", injected_bug.seeds)
-               : clean           ? fmt::format("found by seed {}:", found.first_failed)
-                                 : fmt::format("seed {} also FAILS without the bug:", found.first_failed),
-               found.reason.substr(0, found.reason.find('\n')));
-    std::fflush(stdout);
-  }
-  fmt::print("{} of {} injected bugs found\n", demanded - missed, demanded);
-  return missed == 0 ? 0 : 1;
-}
-
 std::string describe(std::uint64_t seed, const SimulationReport& report) {
   return fmt::format(
       "seed {} {} at {}: {}{}hash {:016x}, {} records acknowledged, {} leaders, {} boots, {} simulation "

@@ -28,9 +28,6 @@ struct FarmResult {
 };
 
 [[nodiscard]] FarmResult run_seeds(const FarmOptions& options);
-// Checks that each injected bug is detected within its number of seeds, by a seed that passes
-// without the bug. Prints a table, and returns 0 if all bugs were detected.
-[[nodiscard]] int check_injected_bugs(const FarmOptions& options);
 // The seeds listed in a file, see tests/sim/seeds.txt. 0: every one passed.
 [[nodiscard]] int run_list(const std::string& path, const FarmOptions& options);
 // Prints failures first, each with its seed, the commit and the reason, then a summary. 0: every seed passed.
