@@ -16,6 +16,7 @@ import os
 import shutil
 import subprocess
 import sys
+import zipfile
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
@@ -75,9 +76,19 @@ def install_jars(pom: Path, directory: Path, *options: str) -> None:
     run("mvn", "-q", "-B", "-f", pom, "dependency:copy-dependencies", *options, f"-DoutputDirectory={directory}")
 
 
+def install_client_jars(pom: Path, directory: Path, *options: str) -> None:
+    """Also writes classes.jsa, a class data archive of the JDK and the Kafka client. It saves a third of a short program's CPU time."""
+    install_jars(pom, directory, *options)
+    classes = (Path(shutil.which("java") or "java").resolve().parent.parent / "lib" / "classlist").read_text().splitlines()
+    with zipfile.ZipFile(next(directory.glob("kafka-clients-*.jar"))) as jar:
+        classes += [name.removesuffix(".class") for name in jar.namelist() if name.endswith(".class") and "/shaded/" not in name]
+    (directory / "classes.txt").write_text("".join(f"{name}\n" for name in classes))
+    run("java", "-Xshare:dump", "-XX:SharedClassListFile=classes.txt", "-XX:SharedArchiveFile=classes.jsa", "-cp", f"{directory}/*", cwd=directory)
+
+
 def install_java(directory: Path, version: str) -> None:
     """Client.java, TimeOut.java and Transact.java are for older clients, too."""
-    install_jars(E2E / "java" / "pom.xml", directory, *([f"-Dkafka.version={version}"] if version else []))
+    install_client_jars(E2E / "java" / "pom.xml", directory, *([f"-Dkafka.version={version}"] if version else []))
     programs = [E2E / "java" / name for name in ("Client.java", "TimeOut.java", "Transact.java")] if version else (E2E / "java").glob("*.java")
     run("javac", "-cp", f"{directory}/*", "-d", directory, *programs)
 
@@ -140,7 +151,7 @@ def install(what: str) -> None:
         "console": (lambda directory: install_packages(directory, CONSOLE), [CONSOLE / "package.json", CONSOLE / "package-lock.json"]),
         "go": (install_go, [E2E / "go"]),
         "java": (lambda directory: install_java(directory, version), [E2E / "java"]),
-        "kafka-tools": (lambda directory: install_jars(E2E / "kafka_tools" / "pom.xml", directory), [E2E / "kafka_tools"]),
+        "kafka-tools": (lambda directory: install_client_jars(E2E / "kafka_tools" / "pom.xml", directory), [E2E / "kafka_tools"]),
         "kafka": (lambda directory: install_jars(E2E / "real_kafka" / "pom.xml", directory), [E2E / "real_kafka" / "pom.xml"]),
         "framework": (lambda directory: install_framework(directory, E2E / "frameworks" / version), [E2E / "frameworks" / version]),
         "java-loads": (install_java_loads, [PERF / "java"]),

@@ -14,6 +14,7 @@ from .protocol import ProtocolError, RawClient
 from .server import free_ports
 
 CLUSTER_ID = "AAAAAAAAAAAAAAAAAAAAAQ"
+SHORT_LIVED_JVM = ("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
 
 
 def java_command(options: tuple[str, ...]) -> list[str]:
@@ -35,7 +36,7 @@ def brokers_known_at(port: int) -> int:
 
 
 @contextlib.contextmanager
-def real_kafka(directory: Path, nodes: int, settings: dict[str, object], java_options: tuple[str, ...] = ("-Xmx512m",),
+def real_kafka(directory: Path, nodes: int, settings: dict[str, object], java_options: tuple[str, ...] = SHORT_LIVED_JVM,
                sasl_port: int | None = None) -> Iterator[list[int]]:
     """Its ports for clients. Data and logs are in `directory`. The first node also listens for SASL_PLAINTEXT at `sasl_port`."""
     with kafka_brokers(directory, nodes, settings, java_options, sasl_port) as pid_by_port:
@@ -77,7 +78,7 @@ class Broker(Node):
         port, controller_port = free_ports(2)
         super().__init__("java", 1, directory, "127.0.0.1", port, controller_port, directory / "kafka")
         self.config, self.log_path = directory / "kafka.properties", str(directory / "kafka.log")
-        self.java = java_command(("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"))
+        self.java = java_command(SHORT_LIVED_JVM)
 
     def command(self, *args: str) -> list[str]:
         return [*self.java, "kafka.Kafka", str(self.config), *args]

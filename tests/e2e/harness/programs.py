@@ -31,16 +31,20 @@ def node_program(name: str) -> list[str]:
     return [str(node), str(directory / name)]
 
 
+def client_jvm(jars: Path) -> list[str]:
+    """The JVM ignores a class data archive that does not fit, and must not report that in the program's output."""
+    return ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx128m", f"-XX:SharedArchiveFile={jars}/classes.jsa", "-Xlog:cds*=off",
+            "-cp", f"{jars}/*:{jars}"]
+
+
 def java_program(name: str, version: str = "") -> list[str]:
     """Of an older version of the Java client, if one is named."""
-    jars = install(f"java:{version}" if version else "java")
-    return ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx128m", "-cp", f"{jars}/*:{jars}", name]
+    return [*client_jvm(install(f"java:{version}" if version else "java")), name]
 
 
 def kafka_tool(name: str) -> list[str]:
     """One of Kafka's own command-line tools, by the name of its class."""
-    jars = install("kafka-tools")
-    return ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx128m", "-cp", f"{jars}/*", f"org.apache.kafka.tools.{name}"]
+    return [*client_jvm(install("kafka-tools")), f"org.apache.kafka.tools.{name}"]
 
 
 def framework_program(framework: str, name: str) -> list[str]:
