@@ -28,7 +28,7 @@ dep_isal = dependency('libisal')
 dep_uring = dependency('liburing')
 dep_hwloc = dependency('hwloc')
 dep_jemalloc = dependency('jemalloc')
-dep_fmt = dependency('fmt')
+fmt_headers = dependency('fmt').partial_dependency(compile_args: true, includes: true)  # src/base makes dep_fmt from them
 dep_toml = dependency('tomlplusplus')
 dep_cli11 = dependency('CLI11')
 dep_boost = dependency('boost', version: '>=1.74')  # headers: Beast and Asio
@@ -51,12 +51,12 @@ quickly_built = sanitized ? ['optimization=0'] : []
 # Code outside the data path gets less optimisation, which saves a third of its compile time. It takes no part in link-time
 # optimisation, so that ccache keeps its machine code and a link does not generate it again.
 off_data_path = ['b_lto=false', sanitized or get_option('optimization') == '0' ? 'optimization=0' : 'optimization=1']
-# libFuzzer needs coverage counters in the code that it tests. Tests and programs compile faster without them.
+# libFuzzer needs coverage counters in the code that it tests. All other code compiles and runs faster without them.
 fuzzer_coverage = get_option('fuzz') ? ['-fsanitize=fuzzer-no-link'] : []
 
 # The house, lowest floor first. Each src/<module>/meson.build sets module_sources (files),
 # module_needs (names of modules below) and module_deps (external dependencies); module_options where it needs its own,
-# module_private for what only its own sources may see.
+# module_private for what only its own sources may see, module_off_data_path for further sources that get less optimisation.
 modules = [
   'base',
   'ring', 'topo', 'obs',
@@ -74,8 +74,10 @@ modules = [
   'app',
 ]
 # Sanitized code takes three times as long to compile with optimisation. That pays only for the modules in which the tests spend their time.
-optimised_under_sanitizers = ['base', 'ring', 'raft', 'wire', 'logfmt', 'dedup', 'catalog', 'sim', 'coord', 'wal', 'store', 'peer',
+optimised_under_sanitizers = ['base', 'ring', 'raft', 'wire', 'logfmt', 'dedup', 'sim', 'coord', 'wal', 'store', 'peer',
                               'txn', 'replica', 'controller', 'broker', 'shard']
+# The modules with coverage counters. A fuzz target for a small part of another module compiles that part itself.
+fuzzed_modules = ['base', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json', 'catalog', 'coord', 'store', 'peer', 'tls', 'search', 'app']
 libraries = {}  # name -> declared dependency, with everything below it
 foreach module : modules
   module_sources = []
@@ -83,6 +85,7 @@ foreach module : modules
   module_deps = []
   module_options = []
   module_private = []
+  module_off_data_path = []
   subdir('src' / module)
   if module not in optimised_under_sanitizers
     module_options += quickly_built
@@ -91,8 +94,13 @@ foreach module : modules
   foreach need : module_needs
     needs += libraries[need]
   endforeach
-  library = static_library('esc_' + module, module_sources, include_directories: include, cpp_args: fuzzer_coverage,
-                           dependencies: needs + module_deps + module_private, override_options: module_options)
+  arguments = {'include_directories': include, 'cpp_args': module in fuzzed_modules ? fuzzer_coverage : [],
+               'dependencies': needs + module_deps + module_private}
+  parts = []
+  if module_off_data_path.length() > 0
+    parts += static_library('esc_' + module + '_off_data_path', module_off_data_path, kwargs: arguments, override_options: off_data_path)
+  endif
+  library = static_library('esc_' + module, module_sources, link_whole: parts, kwargs: arguments, override_options: module_options)
   libraries += {module: declare_dependency(link_with: library, include_directories: include,
                                            dependencies: needs + module_deps)}
 endforeach

@@ -5,6 +5,7 @@ longest_first = {'broker': 3, 'replica': 2, 'app': 1, 'peer': 1}  # so that no p
 slow_tests = {
   'broker': ['AnyNumber.ten_thousand_topics_of_ten_partitions', 'FetchSessionRoom.who_finds_none_*',
              'GroupMetrics.tell_the_lag_of_each_partition_*'],
+  'catalog': ['PlannerHistories.*'],
   'coord': ['RandomConsumers.never_share_a_partition_*', 'RandomGroup.keeps_its_promises_*'],
   'raft': ['Raft/PlantedBug.*'],
   'replica': ['RaftGroup.every_acknowledged_batch_survives_*power_cuts*', 'CompactedCluster.every_member_ends_*',
@@ -58,17 +59,17 @@ side_thread = executable('test_side_thread', side_thread_test, '../src/shard/sid
                          dependencies: [libraries['io'], dep_lz4, dep_zstd, dep_zlib, dep_snappy, dep_gtest, threads],
                          include_directories: include, override_options: quickly_built)
 test('side_thread', side_thread, protocol: 'gtest', suite: 'unit')
-# The specifications of transactions, scale-out and mirrors. Their searches need the optimiser, under sanitizers too.
+# The specifications of transactions, scale-out and mirrors. Their searches run no product code, and need no sanitizers.
 subdir('transaction_model')
 subdir('scale_model')
 subdir('mirror_model')
-model = executable('test_models', transaction_model, scale_model, mirror_model,
-                   dependencies: [libraries['catalog'], dep_fmt, dep_gtest, threads], override_options: ['optimization=2'])
-test('models', model, args: '--gtest_filter=-PlannerHistories.*', protocol: 'gtest', suite: 'unit', timeout: 300)
-test('planner-histories', model, args: '--gtest_filter=PlannerHistories.*', protocol: 'gtest', suite: 'slow', timeout: 400)
+model = executable('test_models', transaction_model, scale_model, mirror_model, '../src/base/assert.cpp', '../src/base/prng.cpp',
+                   '../src/base/fmt_library.cpp', include_directories: include, dependencies: [fmt_headers, dep_gtest, threads],
+                   override_options: ['optimization=1', 'b_sanitize=none'])
+test('models', model, protocol: 'gtest', suite: 'unit', timeout: 300)
 # Those that do much more with ESC_LONG=1. Under sanitizers that takes hours, so `tools/check --long` has them from the release build.
 executable('exhaustive', 'wal/crash_test.cpp', 'wal/damage_test.cpp', 'wal/truncation_test.cpp', 'replica/raft_group_test.cpp', transaction_model,
-           scale_model, mirror_model,
+           scale_model, mirror_model, 'catalog/planner_histories_test.cpp',
            include_directories: include_directories('.'), dependencies: [libraries['replica'], libraries['sim'], libraries['catalog'], dep_fmt, dep_gtest, threads] + allocator,
            build_by_default: false)
 # What esctl works out by itself; its commands are tested end to end.
@@ -92,7 +93,7 @@ test('failover-scripts', test_failover, args: '--gtest_filter=ReplicaMoveScript.
 test('failover-splits', test_failover, args: '--gtest_filter=RaftGroupSplit.*', protocol: 'gtest', suite: 'slow', timeout: 300)
 alias_target('unit-tests', unit_tests + [side_thread, model, test_esctl, test_failover, test_bench])
 # The console's pages: src/console/test.
-test('console', find_program('python3'), args: [files('console/run.py'), meson.project_build_root() / 'src/http/console'],
+test('console', find_program('python3'), args: [files('console/run.py'), console_directory],
      depends: console_pack, suite: 'unit', timeout: 300)
 subdir('e2e')
 subdir('fuzz')

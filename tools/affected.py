@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 # A change to one of these files can alter any program, although no compiler reads the file.
-BUILD_FILES = re.compile(r"(^|/)meson(\.build|_options\.txt)$|^tools/build$|^tuning/|\.in$")
+BUILD_FILES = re.compile(r"(^|/)meson(\.build|_options\.txt)$|^tools/(build|precompiled\.h|sanitizer_ignorelist\.txt)$|^tuning/|\.in$")
 
 
 class Affected:

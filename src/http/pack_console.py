@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Builds the console with Node.js and packs its files into a C++ source.
 
-  pack_console.py OUTPUT DEPFILE SOURCES
+  pack_console.py OUTPUT DEPFILE SOURCES WORK
 
+Several builds may share the directory WORK, in which npm runs.
 If Node.js or its packages are unavailable, the build still succeeds and embeds a page that explains why the console is missing.
 """
 
+import fcntl
 import gzip
 import hashlib
 import html
@@ -48,15 +50,18 @@ def sources(directory: Path) -> list[Path]:
 
 
 def build(directory: Path, work: Path) -> Path:
-    """Returns the directory with the built files. The packages are installed once for each lock file."""
+    """Returns the directory with the built files. The packages are installed once for each lock file, and the sources are built once."""
     if shutil.which("node") is None or shutil.which("npm") is None:
         raise NoConsole("Node.js or npm was not found at build time.")
     version = run("node", "--version", cwd=directory).strip()
     if int(version.lstrip("v").split(".")[0]) < NODE_MIN:
         raise NoConsole(f"Node.js {version} is older than {NODE_MIN}.")
     lock = hashlib.sha256((directory / "package-lock.json").read_bytes() + version.encode()).hexdigest()
-    installed = work / "installed"
-    work.mkdir(parents=True, exist_ok=True)
+    digest = hashlib.sha256(repr([lock, *((path.relative_to(directory), path.read_bytes()) for path in sources(directory))]).encode()).hexdigest()
+    installed, built = work / "installed", work / "built"
+    if built.is_file() and built.read_text() == digest:
+        return work / "dist"
+    built.unlink(missing_ok=True)
     for old in work.iterdir():
         if old.is_dir() and old.name not in ("node_modules",):
             shutil.rmtree(old)
@@ -68,6 +73,7 @@ def build(directory: Path, work: Path) -> Path:
         run("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts", cwd=work)
         installed.write_text(lock)
     run("npm", "run", "build", cwd=work)
+    built.write_text(digest)
     return work / "dist"
 
 
@@ -78,16 +84,21 @@ def files(directory: Path, work: Path) -> dict[str, tuple[str, bytes]]:
     except NoConsole as why:
         print(f"warning: escd is built without its console: {why}", file=sys.stderr)
         return {"/": (TYPES[".html"], APOLOGY.format(why=html.escape(str(why)), node=NODE_MIN).encode())}
-    found = {f"/{path.relative_to(built)}": (TYPES[path.suffix], path.read_bytes()) for path in sorted(built.rglob("*")) if path.is_file()}
+    found = {f"/{path.relative_to(built)}": (TYPES[path.suffix], path.read_bytes()) for path in sorted(built.rglob("*"))
+             if path.is_file() and path.parent != built / "test"}  # npm test writes that directory
     found["/"] = found.pop("/index.html")
     return found
 
 
 def main() -> None:
-    output, depfile, directory = (Path(argument) for argument in sys.argv[1:4])
+    output, depfile, directory, work = (Path(argument) for argument in sys.argv[1:])
+    work.mkdir(parents=True, exist_ok=True)
+    with open(work / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        found = files(directory, work)
     lines = ['#include "src/http/console/console.h"', "", "namespace esc::http {", "namespace {", ""]
     rows = []
-    for number, (path, (kind, content)) in enumerate(files(directory, output.parent / "console").items()):
+    for number, (path, (kind, content)) in enumerate(found.items()):
         packed = gzip.compress(content, 9, mtime=0)
         lines += [f"constexpr unsigned char kFile{number}[] = {{{','.join(map(str, packed))}}};"]
         rows += [f'    {{"{path}", "{kind}", kFile{number}, {len(content)}}},']

@@ -24,7 +24,7 @@ def packed(root: Path, path: str) -> dict[str, str]:
     """Name and text of the files that the build packs in the root, with the programs in `path`. What it writes compiles."""
     inside = ("unshare", "--net", "--pid", "--fork", "--mount-proc", f"--root={root}", "--wd=/srv",
               "/usr/bin/env", "-i", "HOME=/srv", f"PATH={path}", "npm_config_offline=true", "npm_config_cache=/srv/cache")
-    output(*inside, "/usr/bin/python3", "pack_console.py", "build/console_files.cpp", "build/console_files.d", "console")
+    output(*inside, "/usr/bin/python3", "pack_console.py", "build/console_files.cpp", "build/console_files.d", "console", "build/console")
     source = root / "srv" / "build" / "console_files.cpp"
     output("g++", "-std=c++23", "-fsyntax-only", f"-I{ROOT}", source)
     text = source.read_text()

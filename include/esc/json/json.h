@@ -12,9 +12,7 @@ namespace esc::json {
 using Json = nlohmann::ordered_json;
 
 // Serializes the value on one line. Invalid UTF-8 is replaced with U+FFFD.
-[[nodiscard]] inline std::string text_of(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+[[nodiscard]] std::string text_of(const Json& json);
 
 // Returns the number, or JSON null if it is negative.
 [[nodiscard]] inline Json or_null(std::int64_t value) {

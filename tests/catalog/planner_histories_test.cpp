@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <set>
 
-#include "../catalog/planned_cluster.h"
+#include "planned_cluster.h"
 
 namespace esc::catalog {
 namespace {
