@@ -1,7 +1,7 @@
 """Runs the steps of tools/check side by side, and counts what each of them costs.
 
-Steps that compute follow each other: each of them keeps all processors busy. Steps that wait more than they compute run beside them, and
-go first where both want a processor.
+Steps that compute start in their order. The next one starts when the previous one has ended, or with a lower priority as soon as a CPU is
+idle, for example during a link. Steps that wait more than they compute run beside them, with the highest priority.
 """
 
 import contextlib
@@ -22,6 +22,8 @@ CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "even
 JOBS = os.cpu_count() or 2
 OUT_OF_TIME = 124
 SIGN_OF_LIFE = 60  # seconds
+IDLE_PERIOD = 3    # seconds over which idle time is measured
+NICE_FIRST, NICE_BESIDE = 13, 19   # for a step that computes alone, and for one that starts beside another
 
 
 @dataclass
@@ -50,26 +52,34 @@ class Step:
     needs: tuple[str, ...] = ()   # steps whose failure makes this one pointless
     after: tuple[str, ...] = ()   # steps that only have to have ended
     waits: bool = False           # it leaves a processor idle, so other steps run beside it
+    budget: int = 0               # CPU seconds in a cold run; 0 if the step has no budget
 
 
 class Stopped(Exception):
     """The run was interrupted, or another step has failed under --fail-fast."""
 
 
-def yield_processors(session: int) -> None:
+def yield_processors(session: int, nice: int) -> None:
     """Where the kernel shares processors out among sessions, `nice` counts within one of them only."""
     with contextlib.suppress(OSError):
-        Path(f"/proc/{session}/autogroup").write_text("15")
+        Path(f"/proc/{session}/autogroup").write_text(str(nice))
+
+
+def idle_seconds() -> float:
+    """The time that the CPUs of this process have been idle, or waiting for I/O, since the machine started."""
+    names = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+    rows = (line.split() for line in Path("/proc/stat").read_text().splitlines())
+    return sum(int(row[4]) + int(row[5]) for row in rows if row[0] in names) / os.sysconf("SC_CLK_TCK")
 
 
 class Runner:
     """Runs commands of one step with a log and a deadline, and adds up what they cost."""
 
-    def __init__(self, step: Step, deadline: float, stop: threading.Event, fail_fast: bool) -> None:
+    def __init__(self, step: Step, deadline: float, stop: threading.Event, fail_fast: bool, nice: int) -> None:
         self.stop, self.fail_fast = stop, fail_fast
         self.log_path = LOGS / f"{step.name}.log"
         self.log_path.write_text("")
-        self.deadline, self.waits = deadline, step.waits
+        self.deadline, self.nice = deadline, nice
         self.began, self.processor = time.monotonic(), 0.0
         self.adding = threading.Lock()
 
@@ -78,15 +88,15 @@ class Runner:
         """Exit code; OUT_OF_TIME when the time was up. With a log of its own, several of them may run at a time."""
         if self.stop.is_set():
             raise Stopped
-        words = ([] if self.waits else ["nice", "-n", "15"]) + [str(argument) for argument in arguments]
+        words = [str(word) for word in ("nice", "-n", self.nice, *arguments)]
         deadline = min(self.deadline, time.monotonic() + seconds)
         with open(log or self.log_path, "w" if log else "a", errors="replace") as output:
             output.write("$ " + " ".join(map(str, arguments)) + "\n")
             output.flush()
             process = subprocess.Popen(words, cwd=cwd, stdout=output, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
                                        env={**os.environ, **(env or {})}, start_new_session=True)
-            if not self.waits:
-                yield_processors(process.pid)
+            if self.nice:
+                yield_processors(process.pid, self.nice)
             while not self.has_ended(process):
                 if time.monotonic() > deadline or self.stop.is_set():
                     output.write("\nstopped\n" if self.stop.is_set() else "\nout of time\n")
@@ -145,6 +155,7 @@ class Result:
     outcome: Outcome
     seconds: float = 0.0
     processor: float = 0.0
+    budget: int = 0
 
 
 def with_needs(steps: list[Step], names: Iterable[str]) -> set[str]:
@@ -165,37 +176,44 @@ def choose(steps: list[Step], only: list[str], without: list[str]) -> list[Step]
 
 
 class Schedule:
-    def __init__(self, steps: list[Step], end: float, slowness: float, fail_fast: bool = False) -> None:
+    def __init__(self, steps: list[Step], end: float, slowness: float, fail_fast: bool = False,
+                 idle: Callable[[], float] = idle_seconds) -> None:
         """A step may take `slowness` times as long as on two idle processors."""
         self.steps, self.end, self.slowness, self.fail_fast = steps, end, slowness, fail_fast
-        self.stop = threading.Event()
+        self.stop, self.idle = threading.Event(), idle
         self.waiting, self.results = list(steps), dict[str, Result]()
         self.running = dict["futures.Future[Outcome]", tuple[Step, Runner]]()
 
     def run(self) -> dict[str, Result]:
         with futures.ThreadPoolExecutor(len(self.steps) or 1) as pool:
             try:
+                cpu_is_idle, reported = False, time.monotonic()
                 while self.waiting or self.running:
-                    self.start_what_can(pool)
-                    ended, _ = futures.wait(self.running, timeout=SIGN_OF_LIFE, return_when=futures.FIRST_COMPLETED)
+                    self.start_what_can(pool, cpu_is_idle)
+                    idle_before = self.idle()
+                    ended, _ = futures.wait(self.running, timeout=IDLE_PERIOD, return_when=futures.FIRST_COMPLETED)
+                    cpu_is_idle = not ended and self.idle() - idle_before > IDLE_PERIOD / 2
                     for future in ended:
                         self.finish(future)
-                    if not ended:
+                    if time.monotonic() > reported + SIGN_OF_LIFE:
                         self.give_sign_of_life()
+                        reported = time.monotonic()
             except BaseException:
                 self.stop.set()   # else the threads would let their commands run to their ends
                 raise
         return self.results
 
-    def start_what_can(self, pool: futures.Executor) -> None:
+    def start_what_can(self, pool: futures.Executor, cpu_is_idle: bool) -> None:
+        """At most two steps compute at a time, so that the compilers fit into memory."""
         for step in list(self.waiting):
             awaited = {one.name for one in [*self.waiting, *(running for running, _ in self.running.values())]}
-            computes = any(not running.waits for running, _ in self.running.values())
-            if awaited & {*step.needs, *step.after} or (computes and not step.waits):
+            computing = sum(not running.waits for running, _ in self.running.values())
+            if awaited & {*step.needs, *step.after} or (not step.waits and computing > (1 if cpu_is_idle else 0)):
                 continue
             self.waiting.remove(step)
             broken = [need for need in step.needs if self.results[need].outcome.failed or not self.results[need].outcome.passed]
-            runner = Runner(step, min(self.end, time.monotonic() + step.minutes * 60 * self.slowness), self.stop, self.fail_fast)
+            runner = Runner(step, min(self.end, time.monotonic() + step.minutes * 60 * self.slowness), self.stop, self.fail_fast,
+                            0 if step.waits else NICE_BESIDE if computing else NICE_FIRST)
             print(f"== {step.name}: {step.what}", flush=True)
             self.running[pool.submit(self.outcome_of, step, runner, broken)] = step, runner
 
@@ -214,7 +232,7 @@ class Schedule:
     def finish(self, future: "futures.Future[Outcome]") -> None:
         step, runner = self.running.pop(future)
         outcome, seconds = future.result(), time.monotonic() - runner.began
-        self.results[step.name] = Result(outcome, seconds, runner.processor)
+        self.results[step.name] = Result(outcome, seconds, runner.processor, step.budget)
         verdict = "FAILED" if outcome.failed else "ok" if outcome.passed else "did not test anything"
         print(f"   {step.name} {verdict}: {outcome.passed} passed, {outcome.failed} failed, "
               f"{outcome.skipped} skipped ({seconds:.0f} s, {runner.processor:.0f} s of processor time)", flush=True)
@@ -244,8 +262,12 @@ def show_failure(step: Step, outcome: Outcome, log_path: Path) -> None:
 
 
 def show_costs(results: dict[str, Result]) -> None:
-    """Processor time says what a step costs on any machine; the rest of its time it waited, or others computed."""
-    print("\nstep            seconds  CPU (s)")
+    """CPU time depends on the machine, so a step that exceeds its budget is marked but does not fail."""
+    def show(name: str, seconds: str, processor: float, budget: int) -> None:
+        print(f"{name:14} {seconds:>8} {processor:8.0f} {budget or '':>8}" + ("  over budget" if 0 < budget < round(processor) else ""))
+
+    print(f"\n{'step':14} {'seconds':>8} {'CPU (s)':>8} {'budget':>8}")
     for name, result in sorted(results.items(), key=lambda item: -item[1].processor):
-        print(f"{name:14} {result.seconds:8.0f} {result.processor:8.0f}")
-    print(f"{'all':14} {'':8} {sum(result.processor for result in results.values()):8.0f}")
+        show(name, f"{result.seconds:.0f}", result.processor, result.budget)
+    budgets = [result.budget for result in results.values()]
+    show("all", "", sum(result.processor for result in results.values()), sum(budgets) if all(budgets) else 0)

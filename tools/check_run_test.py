@@ -3,10 +3,13 @@
 
 import contextlib
 import io
+import itertools
 import tempfile
 import time
 import unittest
+from collections.abc import Callable
 from pathlib import Path
+from unittest import mock
 
 import check_results
 import check_run
@@ -26,9 +29,10 @@ class Check(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         check_run.ROOT = check_run.LOGS = Path(directory.name)
 
-    def run_steps(self, *steps: Step, seconds: float = 60, fail_fast: bool = False) -> dict[str, check_run.Result]:
+    def run_steps(self, *steps: Step, seconds: float = 60, fail_fast: bool = False,
+                  idle: Callable[[], float] = lambda: 0) -> dict[str, check_run.Result]:
         with contextlib.redirect_stdout(io.StringIO()):
-            return Schedule(list(steps), time.monotonic() + seconds, 1, fail_fast).run()
+            return Schedule(list(steps), time.monotonic() + seconds, 1, fail_fast, idle).run()
 
     def test_what_needs_a_failed_step_fails_and_the_rest_runs(self) -> None:
         results = self.run_steps(step("a", "false"), step("b", needs=("a",)), step("c", needs=("b",)), step("d", after=("a",)), step("e"))
@@ -40,6 +44,20 @@ class Check(unittest.TestCase):
         waiting = step("waits", "sh", "-c", f"until [ -e {made} ]; do sleep 0.01; done", waits=True)
         results = self.run_steps(waiting, step("makes", "touch", str(made), needs=("first",)), step("first", "test", "!", "-e", str(made)))
         self.assertEqual([result.outcome.failed for result in results.values()], [0, 0, 0])
+
+    @mock.patch("check_run.IDLE_PERIOD", 0.02)
+    def test_a_second_step_computes_only_while_a_cpu_is_idle(self) -> None:
+        """The first step ends only when the second has run."""
+        made = check_run.LOGS / "made"
+        steps = step("first", "sh", "-c", f"until [ -e {made} ]; do sleep 0.01; done"), step("second", "touch", str(made))
+        self.assertEqual(self.run_steps(*steps, seconds=0.5)["first"].outcome.failed, 1)
+        self.assertEqual(self.run_steps(*steps, idle=itertools.count().__next__)["first"].outcome.failed, 0)
+
+    def test_the_summary_shows_each_step_beside_its_budget(self) -> None:
+        with contextlib.redirect_stdout(io.StringIO()) as printed:
+            check_run.show_costs({"cheap": check_run.Result(Outcome(), 9, 10, 20), "costly": check_run.Result(Outcome(), 8, 35, 30)})
+        self.assertEqual([line.split() for line in printed.getvalue().splitlines()[2:]],
+                         [["costly", "8", "35", "30", "over", "budget"], ["cheap", "9", "10", "20"], ["all", "45", "50"]])
 
     def test_processor_time_is_counted_for_each(self) -> None:
         busy = "import time\nwhile time.process_time() < 0.3: pass"
@@ -65,6 +83,7 @@ class Check(unittest.TestCase):
         steps = check_steps.Check("", False, False).steps()
         short, rest, both = ([one.name for one in choose(steps, check_steps.SCOPES[scope][0], [])] for scope in ("short", "rest", "all"))
         self.assertEqual(short + rest, both)
+        self.assertEqual({one.name for one in steps if one.budget}, set(both))
         self.assertEqual([one.name for one in steps if one.name not in both], ["exhaustive", "image-build", "arm64-build", "arm64", "stress"])
 
     def test_a_skip_fails_unless_it_is_allowed(self) -> None:

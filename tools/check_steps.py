@@ -15,6 +15,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 
 import changes
@@ -32,15 +33,17 @@ SLOWNESS_LONG = 16
 
 E2E_JOBS = min(2 * JOBS + 1, 8)   # end-to-end tests at a time: they wait five times as long as they compute
 STRESS_ROUNDS = 20
-# These end-to-end suites need earlier releases, so they run in the package step.
+# These end-to-end suites need the last release, so they run in the package step.
 OLDER = [f"{suite.stem}/" for suite in sorted((ROOT / "tests/e2e/suites").glob("*.py"))
          if re.search(r"\breleased\(|_last_release\(", suite.read_text())]
 RULES = ("tools/check_layers.py", "tools/check_format.py", "tools/check_layers_test.py", "tools/check_run_test.py", "tools/changes_test.py",
          "tools/run_test_test.py")
 
-SHORT = ["rules", "asan-build", "smoke", "unit", "seeds"]
-REST = ["release", "clients", "e2e", "profiles", "released", "sim", "package", "slow-unit", "fuzz-build", "fuzz", "tsan-build", "tsan", "lint",
-        "tidy"]
+# The steps of the short check and the others of --all, each with its budget: CPU seconds in a cold run on the machine that tests/README.md
+# describes. The budget of tidy is for a change of 100 source files.
+SHORT = {"rules": 15, "asan-build": 450, "smoke": 25, "unit": 145, "seeds": 15}
+REST = {"release": 500, "clients": 110, "e2e": 700, "profiles": 1, "released": 110, "sim": 350, "package": 170, "slow-unit": 100,
+        "fuzz-build": 50, "fuzz": 220, "tsan-build": 50, "tsan": 10, "lint": 25, "tidy": 300}
 
 
 def build(variant: str, *targets: str) -> Callable[[Runner], Outcome]:
@@ -51,13 +54,6 @@ def run_rules(runner: Runner) -> Outcome:
     def run(script: str) -> Outcome:
         return one(runner.command("python3", "-B", script), f"failed: {script}")
     return runner.in_turn(*(partial(run, script) for script in RULES))
-
-
-def build_released(runner: Runner) -> Outcome:
-    code = 0
-    for version in ("0.1.0", "0.2.0", "0.3.0"):
-        code = code or runner.command("tools/build", f"released-{version}")
-    return one(code, runner.last_line())
 
 
 def run_slow_tests(runner: Runner) -> Outcome:
@@ -120,7 +116,7 @@ class Check:
 
     def steps(self) -> list[Step]:
         """Steps that compute run in this order. The release builds come early, so that other work can run beside their tests."""
-        return [
+        steps = [
             Step("rules", "source rules (layers, purity, sizes, banned words), formatting, and the tests of these tools", run_rules,
                  "the log names each file, line and rule; to format: tools/check_format.py --fix", 2, waits=True),
             Step("asan-build", "programs and tests with the address and undefined behavior sanitizers (clang); warnings are errors",
@@ -139,15 +135,16 @@ class Check:
                  "to run one test: tools/test --variant release NAME --keep", 25, ("release",), ("clients",), waits=True),
             Step("profiles", "the release binary accepts every tuning profile", run_profiles,
                  "reproduce with: build/release/escd --data DIR --profile NAME --check-config", 1, ("release",)),
-            Step("released", "the earlier releases from git history, for the upgrade tests", build_released,
-                 "reproduce with: tools/build released-VERSION; in a shallow clone first: git fetch --unshallow", 15),
+            Step("released", "release 0.4.0 from git history, for the upgrade tests",
+                 lambda r: one(r.command("tools/build", "released-0.4.0"), r.last_line()),
+                 "reproduce with: tools/build released-0.4.0; in a shallow clone first: git fetch --unshallow", 15),
             Step("sim", f"the simulator: {SEEDS_FRESH} fresh seeds, fixed seeds, regression seeds, injected bugs", run_simulator,
                  "replay: build/release/escsim --seed S --logs; an injected bug: --seed S --inject NAME", 25, ("release",)),
             Step("package", "the Debian package and the portable archive under systemd in bare roots; the container image under Podman; "
                  "the console built by Debian 12's Node.js; "
-                 "the commands of the operator guides on four servers; upgrades from earlier releases", self.package,
+                 "the commands of the operator guides on four servers; the upgrade from the last release", self.package,
                  "to run one test: tools/package/test.py bookworm; tests/e2e/run --filter operate --filter upgrade", 25, ("release", "released"),
-                 ("e2e",), waits=True),
+                 waits=True),
             Step("slow-unit", "the slow unit tests under sanitizers", run_slow_tests, "to run one test: tools/test --variant asan NAME", 25),
             Step("fuzz-build", "fuzz targets and micro-benchmarks with sanitizers", build("asan", "fuzzers", "benchmarks"),
                  "reproduce with: tools/build --werror asan fuzzers benchmarks", 20),
@@ -161,7 +158,7 @@ class Check:
             Step("lint", "ruff, mypy, eslint, tsc and go vet", lambda r: one(r.command("tools/lint.py")),
                  "the log names each file, line and rule; run it again with: tools/lint.py", 5, ("clients",)),
             Step("tidy", "clang-tidy on every file changed since the merge base, and on some critical files", self.tidy,
-                 "to check one file: clang-tidy-19 -p build/tsan FILE", 25),
+                 "to check one file: clang-tidy-19 -p build/tidy FILE", 25),
             Step("exhaustive", "WALs and Raft groups after thousands of crashes, and with each byte damaged", run_exhaustive,
                  "to run one test: ESC_LONG=1 build/release/tests/exhaustive --gtest_filter=...", 60, ("release",)),
             Step("image-build", "the container image, compiled from the sources in a bare root",
@@ -175,12 +172,13 @@ class Check:
             Step("stress", f"new and changed end-to-end tests, {STRESS_ROUNDS} times each under CPU load", self.stress,
                  f"to run one test: tests/e2e/run --filter NAME --repeat {STRESS_ROUNDS} --busy {JOBS} --keep", 25, ("release",), waits=True),
         ]
+        return [replace(step, budget=(SHORT | REST).get(step.name, 0)) for step in steps]
 
 
 SCOPES = {
-    "short": (SHORT, "the short check (default)"),
-    "rest": (REST, "the steps that --all adds to the short check"),
-    "all": (SHORT + REST, "everything that must pass before a merge"),
+    "short": ([*SHORT], "the short check (default)"),
+    "rest": ([*REST], "the steps that --all adds to the short check"),
+    "all": ([*SHORT, *REST], "everything that must pass before a merge"),
     "long": ([*SHORT, *REST, "exhaustive", "image-build", "arm64-build", "arm64"], "--all with every client and more rounds; takes hours"),
     "changed": ([*SHORT, "tidy"], "the short check and the slow unit tests, as far as the change can affect them, and clang-tidy"),
     "stress": (["stress"], f"new and changed end-to-end tests, {STRESS_ROUNDS} times each under CPU load"),

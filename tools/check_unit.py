@@ -18,18 +18,18 @@ SANITIZER_ENVIRONMENT = {
 
 
 def run_meson_tests(runner: Runner, variant: str, *selection: str) -> Outcome:
-    logs = ROOT / "build" / variant / "meson-logs"
-    for old in logs.glob("testlog*.junit.xml"):
-        old.unlink()
+    """The reports are named after the step, because two steps may run tests of the same build."""
+    reports = ROOT / "build" / variant / "meson-logs" / runner.log_path.stem
+    junit = reports.with_suffix(".junit.xml")
+    junit.unlink(missing_ok=True)
     code = runner.command("meson", "test", "-C", f"build/{variant}", "--no-rebuild", "--print-errorlogs", "--timeout-multiplier", "6",
-                          *(["--maxfail", "1"] if runner.fail_fast else []), *selection, env=SANITIZER_ENVIRONMENT)
-    junit = next(logs.glob("testlog*.junit.xml"), None)
-    if junit is None:
+                          "--logbase", reports.name, *(["--maxfail", "1"] if runner.fail_fast else []), *selection, env=SANITIZER_ENVIRONMENT)
+    if not junit.exists():
         return Outcome(failed=1, notes=[f"no test report (exit code {code})"])
     outcome = cases_of(junit)
     if code != 0 and outcome.failed == 0:   # a crash or a timeout leaves no case behind
         outcome.fail("a test program crashed or timed out")
-    for test in map(json.loads, (logs / "testlog.json").read_text().splitlines()):
+    for test in map(json.loads, reports.with_suffix(".json").read_text().splitlines()):
         if "[==========] 0 tests from" in test.get("stdout", ""):
             outcome.fail(f"failed: {test['name']} ran no test; check its filter in tests/meson.build")
     return fail_skips("unit", outcome)

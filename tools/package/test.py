@@ -17,6 +17,8 @@ import re
 import shutil
 import sys
 import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from functools import cache, partial
 from pathlib import Path
 
@@ -215,12 +217,29 @@ def test_package(release: str) -> None:
     shutil.rmtree(root)
 
 
+def run_test(name: str, test: Callable[[], None]) -> str:
+    begin = time.monotonic()
+    try:
+        test()
+        result, note = "passed", ""
+    except AssertionError as error:
+        result, note = "failed", f": {error}"
+    except Unavailable as error:
+        result, note = "skipped", f": {error}"
+    print(f"{result.upper()} {name}, {time.monotonic() - begin:.0f} s{note}\n", end="", flush=True)
+    return result
+
+
 def main() -> int:
-    tests = {release: partial(test_package, release) for release in RELEASES} | {
-        "console": test_console, "manuals": test_manuals, "archive-symbols": test_archive_symbols, "archive-service": test_archive_service,
-        "image": test_image, "image-confined": test_image_confined, "compose": test_compose, "stateful-set": test_stateful_set}
-    chosen = sys.argv[1:] or list(tests)
-    tests["image-from-source"] = test_image_from_source
+    # The sequences run in parallel. The tests of one sequence share a package or an image, and its ports.
+    sequences: list[dict[str, Callable[[], None]]] = [
+        {release: partial(test_package, release) for release in RELEASES},
+        {"console": test_console, "manuals": test_manuals},
+        {"archive-symbols": test_archive_symbols, "archive-service": test_archive_service, "image": test_image,
+         "image-confined": test_image_confined, "compose": test_compose, "stateful-set": test_stateful_set,
+         "image-from-source": test_image_from_source}]
+    tests = {name: test for sequence in sequences for name, test in sequence.items()}
+    chosen = sys.argv[1:] or [name for name in tests if name != "image-from-source"]
     if not tests.keys() >= set(chosen):
         print(__doc__, file=sys.stderr)
         return 2
@@ -229,18 +248,10 @@ def main() -> int:
         print(f"SKIP: {missing[0]} is not installed" if missing else "SKIP: only root can make roots")
         print(f"0 passed, 0 failed, {len(chosen)} skipped")
         return 0
-    counts = {"passed": 0, "failed": 0, "skipped": 0}
-    for name in chosen:
-        begin = time.monotonic()
-        try:
-            tests[name]()
-            result, note = "passed", ""
-        except AssertionError as error:
-            result, note = "failed", f": {error}"
-        except Unavailable as error:
-            result, note = "skipped", f": {error}"
-        counts[result] += 1
-        print(f"{result.upper()} {name}, {time.monotonic() - begin:.0f} s{note}", flush=True)
+    with ThreadPoolExecutor(len(sequences)) as pool:
+        ended = pool.map(lambda sequence: [run_test(name, tests[name]) for name in sequence if name in chosen], sequences)
+        results = [result for sequence in ended for result in sequence]
+    counts = {result: results.count(result) for result in ("passed", "failed", "skipped")}
     print(", ".join(f"{count} {result}" for result, count in counts.items()))
     return 1 if counts["failed"] else 0
 
