@@ -1,5 +1,7 @@
 #include "esc/sim/disk.h"
 
+#include <cerrno>
+
 namespace esc::sim {
 namespace {
 
@@ -35,6 +37,8 @@ Result<io::FileHandle> SimFiles::open(const std::string& path, io::OpenFlags fla
   io::FileHandle file;
   int error = file_system_.fault_for(Kind::open, path);
   if (error == 0) error = file_system_.open(path, flags, file);
+  if (error == EINVAL && (flags.direct || flags.direct_dsync))
+    return fail(Errc::unsupported, "cannot open " + path + " with O_DIRECT");
   if (error != 0) return failure(error, "cannot open", path);
   if (flags.write && !flags.create) file_system_.settle(file.fd);
   return file;

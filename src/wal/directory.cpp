@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "aligned_memory.h"
+#include "direct_io.h"
 
 namespace esc::wal {
 namespace {
@@ -66,9 +67,13 @@ Result<DirectoryListing> list_segments(io::Files& files, const std::string& dire
 Status create_segment(io::Files& files, const std::string& directory, logfmt::SegmentHeader header) {
   const std::string path = directory + "/" + segment_name(header.number);
   const std::string temporary = path + std::string(kTemporarySuffix);
-  auto file = files.open(temporary, {.write = true, .create = true});
+  // The zeros bypass the page cache if the file system allows it, as in SegmentPool::begin_create().
+  auto file = files.open(temporary, {.write = true, .create = true, .direct = true});
+  if (!file && file.error().code == Errc::unsupported)
+    file = files.open(temporary, {.write = true, .create = true});
   if (!file) return std::unexpected(file.error());
-  const Status filled = fill_segment(files, *file, header);
+  Status filled = check_direct_alignment(temporary);
+  if (filled) filled = fill_segment(files, *file, header);
   files.close(*file);
   if (!filled) {
     // Best effort: a leftover temporary file is removed at the next start.

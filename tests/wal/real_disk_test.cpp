@@ -1,9 +1,13 @@
 // The same log through KernelLoop on the file system of the build directory.
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
+#include <vector>
 
 #include "esc/io/posix_files.h"
 #include "io/loop_fixture.h"
@@ -97,6 +101,20 @@ struct RealWorld {
   std::vector<std::uint32_t> written;
   std::vector<std::uint32_t> recovered;
 };
+
+TEST(RealDisk, a_new_log_keeps_its_zeros_out_of_the_page_cache) {
+  RealWorld w;
+  ASSERT_TRUE(w.open(Index{0}));
+  const std::size_t bytes = w.options.initial_segment_bytes;
+  const int fd = ::open((w.options.directory + "/wal-00000001.seg").c_str(), O_RDONLY | O_CLOEXEC);
+  void* const mapped = ::mmap(nullptr, bytes, PROT_READ, MAP_SHARED, fd, 0);
+  ::close(fd);
+  ASSERT_NE(mapped, MAP_FAILED);
+  std::vector<unsigned char> pages(bytes / static_cast<std::size_t>(::getpagesize()));
+  ASSERT_EQ(::mincore(mapped, bytes, pages.data()), 0);
+  ::munmap(mapped, bytes);
+  EXPECT_EQ(std::ranges::count_if(pages, [](unsigned char page) { return (page & 1) != 0; }), 0);
+}
 
 TEST(RealDisk, frames_survive_reopening_and_recycling) {
   RealWorld w;
