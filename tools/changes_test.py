@@ -12,6 +12,7 @@ from pathlib import Path
 import changes
 from affected import Affected
 from check_tidy import sources_for
+from reworded import is_reworded
 
 sys.path.append(str(changes.ROOT / "tests" / "e2e"))
 from harness.changed_tests import changed_lines
@@ -96,6 +97,19 @@ class Programs(InDirectory):
         compiled = ["src/a.cpp", "src/b.cpp", "src/c.cpp"]
         self.assertEqual(sources_for(self.root, ["include/esc/deep.h", "src/a.cpp", "src/gone.h"], compiled), ["src/a.cpp", "src/b.cpp"])
         self.assertEqual(sources_for(self.root, ["include/esc/deep.h", "src/c.cpp"], compiled), ["src/c.cpp"])
+
+
+class Rewording(unittest.TestCase):
+    CODE = 'int sum(int a, int b) {  // adds\n  log("a // b");\n  return a + b + 1;\n}\n'
+
+    def test_comments_strings_and_new_names_are_wording(self) -> None:
+        for old, new in (("adds", "returns the sum"), ('"a // b"', '"two "\n"parts"'), ("sum", "total")):
+            self.assertTrue(is_reworded(self.CODE, self.CODE.replace(old, new)), new)
+
+    def test_operators_numbers_other_variables_and_suppressions_are_code(self) -> None:
+        for old, new in (("a + b", "a - b"), ("1", "2"), ("a + b", "a + a"), ("adds", "NOLINT"), ('b");', 'b", a);')):
+            self.assertFalse(is_reworded(self.CODE, self.CODE.replace(old, new)), new)
+        self.assertFalse(is_reworded("", self.CODE))
 
 
 class EndToEndTests(unittest.TestCase):

@@ -1,10 +1,12 @@
 """The clang-tidy step of tools/check.
 
-It checks every changed file. If fewer than FILES_MIN have changed, critical files make up the difference.
+It checks every changed file, and then as many of the critical files as fit into CRITICAL_SECONDS. A file that has passed with the same
+preprocessed text and the same configuration is not checked again on this machine.
 
-Most of clang-tidy's time goes into headers, so the files of one build target are checked together, in a bundle. Each file is also parsed
-alone, which finds missing includes and runs the checks that only see the main file. A bundle that has passed with the same preprocessed text
-and the same configuration is not checked again on this machine.
+One file takes about 20 seconds, so a rename across the whole tree would take hours. If more than REWORDED_MAX files were only reworded
+(reworded.py), these files are therefore checked in one bundle per build target. A bundle gets every check except the static analyzer,
+which follows control flow, and a rewording leaves that unchanged. A file with a finding in its bundle is then checked alone.
+Other files are not bundled, because the analyzer then follows calls between them and takes longer than for each file alone.
 """
 
 import hashlib
@@ -13,19 +15,21 @@ import random
 import re
 import shlex
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from changes import changed_files, source_digest
 from check_results import one
 from check_run import CACHE, JOBS, LOGS, ROOT, Outcome, Runner
+from reworded import reworded_files
 
 TIDY = "clang-tidy-19"
 BUILD = ROOT / "build" / "tidy"
 PASSED = CACHE / "tidy"
 CRITICAL = ["src/raft/*.cpp", "src/wal/*.cpp", "src/ring/*.cpp", "src/logfmt/*.cpp", "src/io/*.cpp", "src/store/*.cpp", "src/replica/**/*.cpp"]
-FILES_MIN = 35
-MAIN_FILE_CHECKS = "-*,misc-unused-using-decls"
+CRITICAL_SECONDS = 120
+REWORDED_MAX = 100
 FASTER = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always"}   # as for the compilers in tools/build
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
@@ -61,8 +65,8 @@ def sources_for(root: Path, changed: list[str], compiled: list[str]) -> list[str
 
 
 def compile_commands() -> dict[str, list[str]]:
-    """If several targets compile a file, the first one counts, which is the file's own module."""
-    listed = reversed(json.loads((BUILD / "compile_commands.json").read_text()))
+    """Some test programs also compile files of the product. The command of the product's own target counts."""
+    listed = sorted(json.loads((BUILD / "compile_commands.json").read_text()), key=lambda entry: not entry["output"].startswith("tests/"))
     entries = (((BUILD / entry["file"]).resolve(), entry["command"]) for entry in listed)
     return {str(path.relative_to(ROOT)): shlex.split(command) for path, command in entries if ROOT / "build" not in path.parents}
 
@@ -71,55 +75,44 @@ def compiler_and_options(command: list[str]) -> list[str]:
     return [word for word in command[:command.index("-MD")] if word != "ccache"]
 
 
-def fingerprint(bundle: Path, options: list[str], configuration: bytes) -> str:
+def fingerprint(name: str, command: list[str]) -> str:
     """A hash of everything that decides the result. It is the same in every clone. Comments count, because NOLINT is one."""
-    text = subprocess.run([*options, "-E", "-C", "-dD", bundle], cwd=BUILD, capture_output=True, check=False).stdout
-    return hashlib.sha256((shlex.join(options).encode() + configuration + text).replace(bytes(ROOT), b"")).hexdigest()
+    options = compiler_and_options(command)
+    text = subprocess.run([*options, "-E", "-C", "-dD", command[-1]], cwd=BUILD, capture_output=True, check=False).stdout
+    setup = subprocess.run([TIDY, "--dump-config", name, "--"], cwd=ROOT, capture_output=True, check=True).stdout
+    return hashlib.sha256((shlex.join(options).encode() + setup + text).replace(bytes(ROOT), b"")).hexdigest()
 
 
-def by_target(names: list[str], commands: dict[str, list[str]]) -> dict[str, list[str]]:
+def check_bundle(runner: Runner, target: str, names: list[str], command: list[str]) -> list[str]:
+    """Checks source files of one build target together, and returns those that must be checked alone."""
+    bundle, log = BUILD / f"tidy-{target}.cpp", LOGS / f"tidy-{target}.log"
+    bundle.write_text("".join(f'#include "{ROOT / name}"\n' for name in names))
+    passed = PASSED / fingerprint(str(bundle), [*command[:-1], str(bundle)])
+    if passed.exists():
+        return []
+    code = runner.command(TIDY, "--quiet", "--checks=-clang-analyzer-*", r"--header-filter=(include/esc|src|perf|tools)/|\.cpp$", bundle, "--",
+                          f"-working-directory={BUILD}", *compiler_and_options(command)[1:], "-Wno-error", env=FASTER, log=log)
+    output = log.read_text(errors="replace")
+    runner.note(f"bundle of {len(names)} files of {target}" + (f"\n{output}" if code else ""))
+    log.unlink()
+    if code == 0:
+        passed.touch()
+        return []
+    if "clang-diagnostic-error" in output:   # the bundle did not compile
+        return names
+    found = {(BUILD / path).resolve() for path in re.findall(r"^(.+?):\d+:\d+: error:", output, re.MULTILINE)}
+    return sources_for(ROOT, sorted(str(path.relative_to(ROOT)) for path in found if ROOT in path.parents), names) or names
+
+
+def check_in_bundles(runner: Runner, names: list[str], commands: dict[str, list[str]]) -> list[str]:
+    """Returns the source files that must be checked alone."""
     targets: dict[str, list[str]] = {}
     for name in names:
         object_file = Path(commands[name][commands[name].index("-o") + 1])
         targets.setdefault(object_file.parent.name, []).append(name)
-    return targets
-
-
-def check_target(runner: Runner, target: str, names: list[str], options: list[str]) -> Outcome:
-    """The static analyzer also covers the included files, because the bundle's name contains UnifiedSource."""
-    bundle, log = BUILD / f"UnifiedSource-{target}.cpp", LOGS / f"tidy-{target}.log"
-    bundle.write_text("".join(f'#include "{ROOT / name}"\n' for name in names))
-    configuration = subprocess.run([TIDY, "--dump-config", names[0], "--"], cwd=ROOT, capture_output=True, check=True).stdout
-    bundle.with_suffix(".yml").write_bytes(configuration)
-    passed = PASSED / fingerprint(bundle, options, configuration)
-    if passed.exists():
-        return Outcome(passed=len(names))
-
-    def passes(source: Path, *arguments: str) -> bool:
-        code = runner.command(TIDY, "--quiet", *arguments, source, "--", f"-working-directory={BUILD}", *options[1:], "-Wno-error",
-                              env=FASTER, log=log)
-        if code != 0:
-            runner.note(log.read_text(errors="replace"))
-        log.unlink()
-        return code == 0
-
-    runner.note(f"{target}: {' '.join(names)}")
-    if len(names) == 1:
-        results = [passes(ROOT / names[0])]
-    else:
-        results = [passes(ROOT / name, f"--checks={MAIN_FILE_CHECKS}") for name in names]
-        results.append(passes(bundle, f"--config-file={bundle.with_suffix('.yml')}", r"--header-filter=(include/esc|src|perf|tools)/|\.cpp$"))
-    if not all(results):
-        return one(1, f"failed: clang-tidy on the files of {target}")
-    passed.touch()
-    return Outcome(passed=len(names))
-
-
-def critical_files(count: int, compiled: set[str]) -> list[str]:
-    """Neighbors share a bundle. Another part of the list is chosen after every change of the sources."""
-    names = sorted({str(path.relative_to(ROOT)) for pattern in CRITICAL for path in ROOT.glob(pattern)} & compiled)
-    first = random.Random(source_digest()).randint(0, len(names))
-    return (names[first:] + names[:first])[:max(count, 0)]
+    with ThreadPoolExecutor(max_workers=JOBS) as pool:
+        results = pool.map(lambda target: check_bundle(runner, target, targets[target], commands[targets[target][0]]), targets)
+        return [name for result in results for name in result]
 
 
 def run_tidy(runner: Runner, base: str, with_critical: bool) -> Outcome:
@@ -127,11 +120,34 @@ def run_tidy(runner: Runner, base: str, with_critical: bool) -> Outcome:
         return one(1, "tools/build could not configure build/tidy")
     commands = compile_commands()
     PASSED.mkdir(parents=True, exist_ok=True)
-    changed = sources_for(ROOT, changed_files(base), sorted(commands))
-    critical = critical_files(FILES_MIN - len(changed) if with_critical else 0, commands.keys() - set(changed))
-    targets = by_target(sorted(changed + critical), commands)
+    files = changed_files(base)
+    changed = alone = sources_for(ROOT, files, sorted(commands))
+    if len(reworded := reworded_files(ROOT, base, files)) > REWORDED_MAX:
+        alone = sources_for(ROOT, [name for name in files if name not in reworded], sorted(commands))
+        alone += check_in_bundles(runner, sorted(set(changed) - set(alone)), commands)
+    critical = sorted({name for pattern in CRITICAL for path in ROOT.glob(pattern) if (name := str(path.relative_to(ROOT))) in commands}
+                      - set(alone)) if with_critical else []
+    random.Random(source_digest()).shuffle(critical)
+
+    def check(name: str, end: float) -> Outcome:
+        if time.monotonic() > end:
+            return Outcome()
+        passed = PASSED / fingerprint(name, commands[name])
+        if passed.exists():
+            return Outcome(passed=1)
+        log = LOGS / f"tidy-{name.replace('/', '-')}.log"
+        code = runner.command(TIDY, "-p", BUILD, "--quiet", "--extra-arg=-Wno-unknown-warning-option", name, env=FASTER, log=log)
+        runner.note(name if code == 0 else log.read_text(errors="replace"))
+        log.unlink()
+        if code == 0:
+            passed.touch()
+        return one(code, f"failed: clang-tidy {name}")
+
+    end = time.monotonic() + CRITICAL_SECONDS
     with ThreadPoolExecutor(max_workers=JOBS) as pool:
-        outcome = sum(pool.map(lambda target: check_target(runner, target, targets[target], compiler_and_options(commands[targets[target][0]])),
-                               sorted(targets, key=lambda target: -len(targets[target]))), Outcome())
-    outcome.notes.append(f"checked {len(changed)} changed and {len(critical)} critical files in {len(targets)} bundles")
+        ends = [float("inf")] * len(alone) + [end] * len(critical)
+        outcome = sum(pool.map(check, alone + critical, ends), Outcome())
+    checked = outcome.passed + outcome.failed
+    outcome.notes.append(f"checked {len(alone)} changed files alone, {len(set(changed) - set(alone))} in bundles, "
+                         f"and {checked - len(alone)} of {len(critical)} critical files")
     return outcome
