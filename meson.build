@@ -77,7 +77,7 @@ modules = [
 optimised_under_sanitizers = ['base', 'ring', 'raft', 'wire', 'logfmt', 'dedup', 'sim', 'coord', 'wal', 'store', 'peer',
                               'txn', 'replica', 'controller', 'broker', 'shard']
 # The modules with coverage counters. A fuzz target for a small part of another module compiles that part itself.
-fuzzed_modules = ['base', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json', 'catalog', 'coord', 'store', 'peer', 'tls', 'search', 'app']
+fuzzed_modules = ['base', 'topo', 'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json', 'catalog', 'coord', 'store', 'peer', 'tls', 'search', 'app']
 libraries = {}  # name -> declared dependency, with everything below it
 foreach module : modules
   module_sources = []

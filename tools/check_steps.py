@@ -33,17 +33,17 @@ SLOWNESS_LONG = 16
 
 E2E_JOBS = min(2 * JOBS + 1, 8)   # end-to-end tests at a time: they wait five times as long as they compute
 STRESS_ROUNDS = 20
-# These end-to-end suites need the last release, so they run in the package step.
+# These end-to-end suites need the last release, so they have a step of their own.
 OLDER = [f"{suite.stem}/" for suite in sorted((ROOT / "tests/e2e/suites").glob("*.py"))
          if re.search(r"\breleased\(|_last_release\(", suite.read_text())]
 RULES = ("tools/check_layers.py", "tools/check_format.py", "tools/check_layers_test.py", "tools/check_run_test.py", "tools/changes_test.py",
          "tools/run_test_test.py")
 
 # The steps of the short check and the others of --all, each with its budget: CPU seconds in a cold run on the machine that tests/README.md
-# describes. The budget of tidy is for a change of 100 source files.
+# describes. The budget of tidy is for a change of up to 30 source files.
 SHORT = {"rules": 15, "asan-build": 450, "smoke": 25, "unit": 145, "seeds": 15}
-REST = {"release": 500, "clients": 110, "e2e": 700, "profiles": 1, "released": 110, "sim": 350, "package": 170, "slow-unit": 100,
-        "fuzz-build": 50, "fuzz": 220, "tsan-build": 50, "tsan": 10, "lint": 25, "tidy": 300}
+REST = {"release": 500, "clients": 110, "e2e": 700, "profiles": 1, "released": 110, "sim": 350, "package": 130, "upgrade": 50, "slow-unit": 100,
+        "fuzz-build": 50, "fuzz": 220, "tsan-build": 50, "tsan": 10, "lint": 25, "tidy": 260}
 
 
 def build(variant: str, *targets: str) -> Callable[[Runner], Outcome]:
@@ -104,9 +104,8 @@ class Check:
     def e2e(self, runner: Runner) -> Outcome:
         return self.end_to_end(runner, "release", "--jobs", E2E_JOBS, *(f"--without={name}" for name in OLDER))
 
-    def package(self, runner: Runner) -> Outcome:
-        return runner.in_turn(lambda: run_counted(runner, "package", "tools/package/test.py"),
-                              lambda: self.end_to_end(runner, "release", "--jobs", len(OLDER), *(f"--filter={name}" for name in OLDER)))
+    def upgrade(self, runner: Runner) -> Outcome:
+        return self.end_to_end(runner, "release", "--jobs", len(OLDER), *(f"--filter={name}" for name in OLDER))
 
     def stress(self, runner: Runner) -> Outcome:
         return self.end_to_end(runner, "release", "--changed-since", self.base, "--repeat", STRESS_ROUNDS, "--busy", JOBS, "--jobs", E2E_JOBS)
@@ -141,11 +140,12 @@ class Check:
             Step("sim", f"the simulator: {SEEDS_FRESH} fresh seeds, fixed seeds, regression seeds, injected bugs", run_simulator,
                  "replay: build/release/escsim --seed S --logs; an injected bug: --seed S --inject NAME", 25, ("release",)),
             Step("package", "the Debian package and the portable archive under systemd in bare roots; the container image under Podman; "
-                 "the console built by Debian 12's Node.js; "
-                 "the commands of the operator guides on four servers; the upgrade from the last release", self.package,
-                 "to run one test: tools/package/test.py bookworm; tests/e2e/run --filter operate --filter upgrade", 25, ("release", "released"),
-                 waits=True),
-            Step("slow-unit", "the slow unit tests under sanitizers", run_slow_tests, "to run one test: tools/test --variant asan NAME", 25),
+                 "the console built by Debian 12's Node.js", lambda r: run_counted(r, "package", "tools/package/test.py"),
+                 "to run one test: tools/package/test.py bookworm", 25, ("release",), waits=True),
+            Step("upgrade", "the upgrade from the last release; the commands of the operator guides on four servers", self.upgrade,
+                 "to run one test: tests/e2e/run --filter NAME --keep", 25, ("release", "released"), ("package",), waits=True),
+            Step("slow-unit", "the slow unit tests under sanitizers", run_slow_tests, "to run one test: tools/test --variant asan NAME", 25,
+                 after=("asan-build",)),
             Step("fuzz-build", "fuzz targets and micro-benchmarks with sanitizers", build("asan", "fuzzers", "benchmarks"),
                  "reproduce with: tools/build --werror asan fuzzers benchmarks", 20),
             Step("fuzz", f"every fuzz target for {FUZZ_SECONDS} s", run_fuzzers,

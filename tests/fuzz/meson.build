@@ -5,7 +5,7 @@ if get_option('fuzz')
   fuzz_targets = {
     'admin_relay_fuzz': ['broker', 'sim', 'broker/admin/admin_relay.cpp', 'controller/admin_codec.cpp',
                          'controller/forwarded_batches.cpp'],
-    'batch_converter_fuzz': ['mirror', 'mirror/batch_converter.cpp'],
+    'batch_converter_fuzz': ['mirror', 'mirror/batch_converter.cpp', 'client/transactions.cpp'],
     'catalog_transfer_fuzz': 'catalog',
     'certificate_fuzz': 'auth',
     'checkpoint_fuzz': ['replica', 'replica/log/state_format.cpp', 'replica/log/checkpoint_format.cpp'],
