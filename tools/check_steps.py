@@ -41,9 +41,9 @@ RULES = ("tools/check_layers.py", "tools/check_format.py", "tools/check_layers_t
 
 # The steps of the short check and the others of --all, each with its budget: CPU seconds in a cold run on the machine that tests/README.md
 # describes. The budget of tidy is for a change of up to 30 source files.
-SHORT = {"rules": 15, "asan-build": 450, "smoke": 25, "unit": 145, "seeds": 15}
-REST = {"release": 500, "clients": 110, "e2e": 700, "profiles": 1, "released": 110, "sim": 350, "package": 130, "upgrade": 50, "slow-unit": 100,
-        "fuzz-build": 50, "fuzz": 220, "tsan-build": 50, "tsan": 10, "lint": 25, "tidy": 260}
+SHORT = {"rules": 15, "asan-build": 520, "smoke": 25, "unit": 130, "seeds": 20}
+REST = {"release": 500, "clients": 100, "e2e": 900, "profiles": 1, "released": 150, "sim": 420, "package": 190, "upgrade": 70, "slow-unit": 135,
+        "fuzz-build": 65, "fuzz": 250, "tsan-build": 40, "tsan": 10, "lint": 40, "tidy": 260}
 
 
 def build(variant: str, *targets: str) -> Callable[[Runner], Outcome]:
@@ -136,7 +136,7 @@ class Check:
                  "reproduce with: build/release/escd --data DIR --profile NAME --check-config", 1, ("release",)),
             Step("released", "release 0.4.0 from git history, for the upgrade tests",
                  lambda r: one(r.command("tools/build", "released-0.4.0"), r.last_line()),
-                 "reproduce with: tools/build released-0.4.0; in a shallow clone first: git fetch --unshallow", 15),
+                 "reproduce with: tools/build released-0.4.0; in a shallow clone first: git fetch --unshallow", 25),
             Step("sim", f"the simulator: {SEEDS_FRESH} fresh seeds, fixed seeds, regression seeds, injected bugs", run_simulator,
                  "replay: build/release/escsim --seed S --logs; an injected bug: --seed S --inject NAME", 25, ("release",)),
             Step("package", "the Debian package and the portable archive under systemd in bare roots; the container image under Podman; "
