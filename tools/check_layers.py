@@ -107,6 +107,9 @@ BROKER_ACCESS = [
 ]
 # (the beginnings of paths, a pattern that those files must not contain, the rule)
 FILE_BANS = [
+    (("tools/escsim/world/", "tools/escsim/checks/"), re.compile(r'"(faults|clients|operators|mirror)/'),
+     "the simulated nodes and the checks must not know who acts on them"),
+    (("tools/escsim/clients/",), re.compile(r'"(faults|operators|mirror)/'), "a simulated client must not know the faults or the operators"),
     (("include/esc/controller/committed_catalog.", "src/controller/committed_catalog.", "src/broker/core/coordinator_host."),
      re.compile(r"\b(RaftGroup|replica_of|local_groups)\b|/raft_group\.h"),
      "a state machine must not know its Raft group: append through replica::CommandLog"),

@@ -28,23 +28,7 @@ esctl_sources += files(
   'esctl/user_admin.cpp', 'esctl/user_import.cpp', 'esctl/user_line.cpp', 'esctl/wal_dump.cpp', 'esctl/wal_printer.cpp',
   'esctl/wal_verdict.cpp')
 
-escsim_library_sources = files(
-  'escsim/bug_search.cpp', 'escsim/client.cpp', 'escsim/configurer.cpp', 'escsim/consumer.cpp', 'escsim/consumer_offsets.cpp', 'escsim/consumer_session.cpp',
-  'escsim/retention_producer.cpp', 'escsim/event_producer.cpp', 'escsim/seed_runner.cpp', 'escsim/faults.cpp',
-  'escsim/committed_reader.cpp', 'escsim/forced_start.cpp', 'escsim/jobs.cpp', 'escsim/ledger.cpp', 'escsim/mover.cpp',
-  'escsim/transactional_calls.cpp',
-  'escsim/group_member.cpp', 'escsim/growth.cpp', 'escsim/authenticating_producer.cpp', 'escsim/host.cpp', 'escsim/idempotent_producer.cpp', 'escsim/compacted_producer.cpp', 'escsim/lag_watcher.cpp',
-  'escsim/model.cpp', 'escsim/node_operator.cpp', 'escsim/acl_administrator.cpp', 'escsim/injected_bugs.cpp', 'escsim/producer.cpp',
-  'escsim/report_checks.cpp', 'escsim/rot.cpp', 'escsim/scenario.cpp',
-  'escsim/catalog_checks.cpp', 'escsim/final_outage.cpp', 'escsim/injected_scale_bugs.cpp', 'escsim/move_checks.cpp', 'escsim/replica_mover.cpp',
-  'escsim/injected_mirror_bugs.cpp', 'escsim/mirror_checks.cpp', 'escsim/mirror_target.cpp', 'escsim/mirror_thread.cpp',
-  'escsim/raft_group_adder.cpp', 'escsim/simulation.cpp', 'escsim/topic_recreator.cpp', 'escsim/upgrader.cpp')
-# The simulator is a library, which escsim and tests/failover both link.
-escsim_needs = [libraries['shard'], libraries['sim'], libraries['client'], libraries['mirror'], build_commit, dep_fmt, threads]
-escsim_library = declare_dependency(
-  link_with: static_library('escsim', escsim_library_sources, dependencies: escsim_needs, override_options: quickly_built),
-  include_directories: include_directories('escsim'), dependencies: escsim_needs)
-escsim_sources = files('escsim/main.cpp')
+subdir('escsim')
 
 python = find_program('python3')
 subdir('package')

@@ -9,7 +9,7 @@
 #include <stdexcept>
 
 #include "esc/app/config.h"
-#include "faults.h"
+#include "faults/faults.h"
 
 namespace esc::failover {
 namespace {

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "host.h"
+#include "world/host.h"
 
 namespace esc::failover {
 

@@ -1,9 +1,9 @@
 // Tests the node links and the reports that they carry.
 #include "../../src/broker/produce/producer_ids.h"
+#include "checks/report_checks.h"
 #include "esc/catalog/node_report.h"
 #include "esc/peer/services.h"
 #include "fixture.h"
-#include "report_checks.h"
 
 namespace esc::failover {
 namespace {

@@ -5,9 +5,9 @@
 #include <cstdio>
 #include <string>
 
-#include "bug_search.h"
+#include "bugs/bug_search.h"
+#include "bugs/injected_bugs.h"
 #include "esc/app/build_info.h"
-#include "injected_bugs.h"
 #include "seed_runner.h"
 #include "simulation.h"
 
@@ -63,6 +63,27 @@ int list_injected_bugs() {
   return 0;
 }
 
+void add_feature_options(CLI::App& app, Features& features) {
+  std::vector<std::string> names;
+  std::string help = "Draw only from the ordinary features up to this one, as a saved seed does:";
+  for (const FeatureInfo& info : kFeatures) {
+    if (info.is_mode()) {
+      app.add_flag_callback(
+          fmt::format("--{}", info.name), [&] { features = features.with(info.feature); }, info.what);
+    } else {
+      names.emplace_back(info.name);
+      help += fmt::format("\n{}: {}", info.name, info.what);
+    }
+  }
+  app.add_option_function<std::string>(
+         "--until",
+         [&](const std::string& name) {
+           features = changed_by(features, "until=" + name).value_or(features);
+         },
+         help)
+      ->check(CLI::IsMember(names).description(""));
+}
+
 int run(int argc, char** argv) {
   Options options;
   CLI::App app{
@@ -79,7 +100,8 @@ int run(int argc, char** argv) {
       ->check(CLI::Range(0, 9));
   app.add_option("--time", options.seconds,
                  "Virtual seconds of fault injection; 0 derives the time from the seed");
-  app.add_option("--inject", options.injected_bug, "Inject the named bug; see --list-bugs");
+  app.add_option("--inject", options.injected_bug,
+                 "Inject the named bug into the kind of scenario that finds it; see --list-bugs");
   app.add_flag("--list-bugs", options.list_injected_bugs, "List the bugs that can be injected");
   app.add_flag("--check-bugs", options.check_injected_bugs,
                "Check that the simulator finds every injected bug, or only the one named by --inject");
@@ -87,11 +109,7 @@ int run(int argc, char** argv) {
                  "With --check-bugs, first try the seeds in this saved output of an earlier run")
       ->check(CLI::ExistingFile);
   app.add_option("--stop-after", options.farm.seconds_max, "Stop after this many seconds of real time");
-  for (const AgeName& age : kAges) {
-    app.add_flag_callback(
-        fmt::format("--{}", age.name), [&options, &age] { options.farm.simulation.age = age.age; }, age.what);
-  }
-  app.add_flag("--transactions", options.farm.simulation.transactions, "Use transactions in every seed");
+  add_feature_options(app, options.farm.simulation.features);
   app.add_flag("--once", options.farm.once, "Skip the second run of each seed, which checks determinism");
   app.add_flag("--keep-going", options.farm.keep_going, "Do not stop at the first failing seed");
   app.add_flag("--logs", options.logs, "With --seed, print the server logs on standard error");
@@ -110,7 +128,8 @@ int run(int argc, char** argv) {
     }
     options.farm.simulation.injected_bug = injected_bug;
     options.farm.simulation.surround = injected_bug->surround;
-    options.farm.simulation.transactions |= injected_bug->transactions;
+    options.farm.simulation.features = injected_bug->scenario_features();
+    if (injected_bug->nodes > 0) options.farm.simulation.nodes = injected_bug->nodes;
   }
   if (options.check_injected_bugs) return check_injected_bugs(options.farm, options.bug_seeds);
   if (!options.list.empty()) return run_list(options.list, options.farm);

@@ -221,10 +221,8 @@ bool parse_entry(const std::string& line, FarmOptions& farm) {
   farm.last = farm.first;
   std::string word;
   while (words >> word) {
-    if (const auto age = std::ranges::find(kAges, word, &AgeName::name); age != kAges.end()) {
-      farm.simulation.age = age->age;
-    } else if (word == "transactions") {
-      farm.simulation.transactions = true;
+    if (const auto changed = changed_by(farm.simulation.features, word)) {
+      farm.simulation.features = *changed;
     } else if (word.starts_with("nodes=") && word.size() == 7 && word[6] >= '1' && word[6] <= '5') {
       farm.simulation.nodes = static_cast<std::uint32_t>(word[6] - '0');
     } else {

@@ -6,28 +6,29 @@
 #include <memory>
 #include <vector>
 
-#include "acl_administrator.h"
-#include "authenticating_producer.h"
-#include "client.h"
-#include "compacted_producer.h"
-#include "configurer.h"
-#include "faults.h"
-#include "final_outage.h"
-#include "group_member.h"
-#include "growth.h"
-#include "host.h"
-#include "jobs.h"
-#include "lag_watcher.h"
-#include "mirror_target.h"
-#include "move_checks.h"
-#include "node_operator.h"
-#include "raft_group_adder.h"
-#include "replica_mover.h"
-#include "report_checks.h"
-#include "retention_producer.h"
-#include "topic_recreator.h"
-#include "topics.h"
-#include "upgrader.h"
+#include "checks/file_checks.h"
+#include "checks/move_checks.h"
+#include "checks/report_checks.h"
+#include "clients/authenticating_producer.h"
+#include "clients/client.h"
+#include "clients/compacted_producer.h"
+#include "clients/group_member.h"
+#include "clients/jobs.h"
+#include "clients/lag_watcher.h"
+#include "clients/retention_producer.h"
+#include "clients/topic_recreator.h"
+#include "faults/faults.h"
+#include "mirror/mirror_target.h"
+#include "operators/acl_administrator.h"
+#include "operators/configurer.h"
+#include "operators/final_outage.h"
+#include "operators/growth.h"
+#include "operators/node_operator.h"
+#include "operators/raft_group_adder.h"
+#include "operators/replica_mover.h"
+#include "operators/upgrader.h"
+#include "world/host.h"
+#include "world/topics.h"
 
 namespace esc::escsim {
 namespace {
@@ -89,19 +90,19 @@ class Simulation {
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::vector<std::unique_ptr<GroupMember>> members_;
   std::unique_ptr<LagWatcher> watcher_;
-  std::unique_ptr<NodeOperator> operator_;       // may be null
-  std::unique_ptr<TopicRecreator> tenant_;       // likewise
-  std::unique_ptr<Configurer> configurer_;       // likewise
-  std::unique_ptr<Growth> growth_;               // likewise
-  std::unique_ptr<Upgrader> upgrader_;           // likewise
-  std::unique_ptr<CompactedProducer> keeper_;    // likewise
-  std::unique_ptr<RetentionProducer> diarist_;   // likewise
-  std::unique_ptr<AclAdministrator> officer_;    // likewise
-  std::unique_ptr<Jobs> jobs_;                   // likewise
-  std::unique_ptr<RaftGroupAdder> adder_;        // likewise
-  std::unique_ptr<ReplicaMover> replica_mover_;  // likewise
-  std::unique_ptr<FinalOutage> outage_;          // likewise
-  std::unique_ptr<MirrorTarget> target_;         // likewise
+  std::unique_ptr<NodeOperator> operator_;        // may be null
+  std::unique_ptr<TopicRecreator> recreator_;     // likewise
+  std::unique_ptr<Configurer> configurer_;        // likewise
+  std::unique_ptr<Growth> growth_;                // likewise
+  std::unique_ptr<Upgrader> upgrader_;            // likewise
+  std::unique_ptr<CompactedProducer> compacted_;  // likewise
+  std::unique_ptr<RetentionProducer> retention_;  // likewise
+  std::unique_ptr<AclAdministrator> acls_;        // likewise
+  std::unique_ptr<Jobs> jobs_;                    // likewise
+  std::unique_ptr<RaftGroupAdder> adder_;         // likewise
+  std::unique_ptr<ReplicaMover> replica_mover_;   // likewise
+  std::unique_ptr<FinalOutage> outage_;           // likewise
+  std::unique_ptr<MirrorTarget> target_;          // likewise
   Phase phase_ = Phase::chaos;
   Nanos phase_end_ = 0;
   std::vector<std::uint64_t> acknowledged_at_heal_;
@@ -111,8 +112,7 @@ class Simulation {
 };
 
 Scenario scenario_of(const SimulationOptions& options) {
-  Scenario scenario = make_scenario(options.seed, options.nodes, options.age);
-  if (options.transactions) add_transactions(scenario, options.seed);
+  Scenario scenario = make_scenario(options.seed, options.nodes, options.features);
   if (options.surround != nullptr) options.surround(scenario);
   if (options.chaos_time > 0) scenario.chaos_time = options.chaos_time;
   return scenario;
@@ -175,19 +175,19 @@ Simulation::Simulation(const SimulationOptions& options)
     watcher_ = std::make_unique<LagWatcher>(world_, host, "watcher", prng_.fork(host));
   ++host;
   if (scenario_.topic_changes)
-    tenant_ = std::make_unique<TopicRecreator>(world_, host, "tenant", prng_.fork(host), 900'000'000ull);
+    recreator_ = std::make_unique<TopicRecreator>(world_, host, "tenant", prng_.fork(host), 900'000'000ull);
   if (++host; scenario_.rule_changes)
     configurer_ = std::make_unique<Configurer>(world_, host, "configurer", prng_.fork(host));
   if (++host; scenario_.grows_after > 0) growth_ = std::make_unique<Growth>(world_, hosts_, prng_.fork(host));
   if (++host; scenario_.upgrades)
     upgrader_ = std::make_unique<Upgrader>(world_, host, "upgrader", prng_.fork(host), hosts_);
   if (++host; scenario_.forgets)
-    keeper_ = std::make_unique<CompactedProducer>(world_, host, "keeper", prng_.fork(host));
+    compacted_ = std::make_unique<CompactedProducer>(world_, host, "keeper", prng_.fork(host));
   if (++host; scenario_.expires_after > 0)
-    diarist_ = std::make_unique<RetentionProducer>(world_, host, "diarist", prng_.fork(host));
+    retention_ = std::make_unique<RetentionProducer>(world_, host, "diarist", prng_.fork(host));
   if (++host; scenario_.secured) {
     const auto standing = std::make_shared<Standing>();
-    officer_ = std::make_unique<AclAdministrator>(world_, host, "officer", prng_.fork(host), standing);
+    acls_ = std::make_unique<AclAdministrator>(world_, host, "officer", prng_.fork(host), standing);
     ++host;
     producers_.push_back(std::make_unique<AuthenticatingProducer>(world_, host, "guest", prng_.fork(host),
                                                                   800'000'000ull, standing));
@@ -241,7 +241,7 @@ void Simulation::tick() {
   if (target_ != nullptr) target_->supervise();
   for (const auto& host : hosts_) {
     if (const std::string why = wrong_reported_leader(*host, world_); !why.empty()) model_.fail(why);
-    if (scenario_.forced_after == 0) host->check_catalog_lag();
+    if (scenario_.forced_after == 0) host->observer().check_catalog_lag();
   }
   if (phase_ == Phase::audit) note_audited();
   if (phase_complete()) {
@@ -257,7 +257,7 @@ void Simulation::tick() {
     for (const auto& producer : producers_) trace_.note("stuck", "{}", producer->state());
     for (const auto& consumer : consumers_) trace_.note("stuck", "{}", consumer->state());
     for (const auto& member : members_) trace_.note("stuck", "{}", member->state());
-    if (tenant_ != nullptr) trace_.note("stuck", "{}", tenant_->state());
+    if (recreator_ != nullptr) trace_.note("stuck", "{}", recreator_->state());
     model_.fail(fmt::format("no progress: phase '{}' did not end in {} s{}{}", to_string(phase_),
                             scenario_.heal_time / kSecond, why.empty() ? "" : ": ", why));
   }
@@ -272,9 +272,9 @@ bool Simulation::phase_complete() {
     case Phase::audit:
       return std::ranges::all_of(consumers_, [](const auto& c) { return c->at_end(); }) &&
              std::ranges::all_of(members_, [](const auto& m) { return m->audited(); }) &&
-             (tenant_ == nullptr || tenant_->audited()) && (jobs_ == nullptr || jobs_->unaudited().empty()) &&
-             converged().empty() && consumers_have_all() &&
-             (target_ == nullptr || target_->unfinished(*hosts_.front()).empty());
+             (recreator_ == nullptr || recreator_->audited()) &&
+             (jobs_ == nullptr || jobs_->unaudited().empty()) && converged().empty() &&
+             consumers_have_all() && (target_ == nullptr || target_->unfinished(*hosts_.front()).empty());
     case Phase::done: return false;
   }
   return false;
@@ -289,19 +289,19 @@ void Simulation::advance() {
       if (replica_mover_ != nullptr) replica_mover_->stop();
       if (upgrader_ != nullptr) upgrader_->stop();
       if (configurer_ != nullptr) configurer_->stop();
-      if (officer_ != nullptr) officer_->stop();
+      if (acls_ != nullptr) acls_->stop();
       for (const auto& producer : producers_) acknowledged_at_heal_.push_back(producer->acknowledged());
       if (jobs_ != nullptr) jobs_->heal();
       commits_at_heal_ = commits();
-      if (tenant_ != nullptr) changes_at_heal_ = tenant_->changes();
+      if (recreator_ != nullptr) changes_at_heal_ = recreator_->changes();
       return enter(Phase::heal, scenario_.heal_time);
     case Phase::heal:
       for (const auto& producer : producers_) producer->stop();
       for (const auto& member : members_) member->stop();
-      if (tenant_ != nullptr) tenant_->stop();
+      if (recreator_ != nullptr) recreator_->stop();
       if (watcher_ != nullptr) watcher_->stop();
-      if (keeper_ != nullptr) keeper_->stop();
-      if (diarist_ != nullptr) diarist_->stop();
+      if (compacted_ != nullptr) compacted_->stop();
+      if (retention_ != nullptr) retention_->stop();
       if (jobs_ != nullptr) jobs_->stop();
       return enter(Phase::quiet, scenario_.heal_time);
     case Phase::quiet:
@@ -311,14 +311,14 @@ void Simulation::advance() {
       }
       for (const auto& consumer : consumers_) consumer->rewind();
       for (const auto& member : members_) member->begin_audit();
-      if (tenant_ != nullptr) tenant_->begin_audit();
+      if (recreator_ != nullptr) recreator_->begin_audit();
       if (jobs_ != nullptr) jobs_->begin_audit();
       return enter(Phase::audit, scenario_.heal_time);
     case Phase::audit:
-      for (const auto& host : hosts_) host->observe_files();
+      for (const auto& host : hosts_) check_segment_files(*host, model_);
       for (const auto& consumer : consumers_) model_.check_final(consumer->positions());
-      if (tenant_ != nullptr) tenant_->report();
-      if (keeper_ != nullptr) keeper_->check(hosts_);
+      if (recreator_ != nullptr) recreator_->report();
+      if (compacted_ != nullptr) compacted_->check(hosts_);
       if (jobs_ != nullptr) jobs_->check();
       if (target_ != nullptr) target_->check();
       return enter(Phase::done, scenario_.heal_time);
@@ -351,11 +351,11 @@ std::string Simulation::unhealed() const {
   if (upgrader_ != nullptr && !upgrader_->quiet()) return "the upgrade is not finalized";
   if (adder_ != nullptr && !adder_->quiet() && !scenario_.splits)
     return "the Raft groups have not been added";
-  if (tenant_ != nullptr && tenant_->changes() <= changes_at_heal_)
+  if (recreator_ != nullptr && recreator_->changes() <= changes_at_heal_)
     return "the temporary topic does not change";
   if (configurer_ != nullptr && !configurer_->quiet())
     return "the segment settings of the topic are still changing";
-  if (officer_ != nullptr && !officer_->quiet()) return "the guest's permissions have not been restored";
+  if (acls_ != nullptr && !acls_->quiet()) return "the guest's permissions have not been restored";
   for (std::size_t i = 0; i < producers_.size(); ++i) {
     if (producers_[i]->acknowledged() <= acknowledged_at_heal_[i])
       return fmt::format("producer {} receives no acknowledgment", i);
@@ -374,9 +374,9 @@ std::string_view Simulation::unfinished() const {
   if (busy(adder_)) return "the Raft groups have not been split";
   if (busy(outage_)) return "the final outage has not ended";
   if (busy(watcher_)) return "a request for consumer lag has no response";
-  if (busy(keeper_)) return "the producer of the compacted topic is not done";
-  if (busy(diarist_)) return "expired records are not deleted";
-  if (busy(tenant_)) return "the temporary topic is still changing";
+  if (busy(compacted_)) return "the producer of the compacted topic is not done";
+  if (busy(retention_)) return "expired records are not deleted";
+  if (busy(recreator_)) return "the temporary topic is still changing";
   return busy(jobs_) ? "a transactional job is not done" : "";
 }
 
@@ -417,7 +417,7 @@ std::string Simulation::converged() const {
   }
   if (std::string why = outdated_report(hosts_); !why.empty()) return why;
   if (std::string why = scenario_.scaled() ? unbalanced(scenario_, hosts_) : ""; !why.empty()) return why;
-  if (tenant_ == nullptr) return {};
+  if (recreator_ == nullptr) return {};
   return passing_topic();
 }
 
@@ -445,13 +445,13 @@ SimulationReport Simulation::run() {
   for (const auto& producer : producers_) producer->start();
   for (const auto& member : members_) member->start();
   if (operator_ != nullptr) operator_->start();
-  if (tenant_ != nullptr) tenant_->start();
+  if (recreator_ != nullptr) recreator_->start();
   if (configurer_ != nullptr) configurer_->start();
   if (upgrader_ != nullptr) upgrader_->start();
   if (watcher_ != nullptr) watcher_->start();
-  if (keeper_ != nullptr) keeper_->start();
-  if (diarist_ != nullptr) diarist_->start();
-  if (officer_ != nullptr) officer_->start();
+  if (compacted_ != nullptr) compacted_->start();
+  if (retention_ != nullptr) retention_->start();
+  if (acls_ != nullptr) acls_->start();
   if (jobs_ != nullptr) jobs_->start();
   if (adder_ != nullptr) adder_->start();
   if (replica_mover_ != nullptr) replica_mover_->start();

@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <string>
 
-#include "injected_bugs.h"
-#include "scenario.h"
+#include "bugs/injected_bugs.h"
+#include "world/scenario.h"
 
 namespace esc::escsim {
 
@@ -19,10 +19,9 @@ struct SimulationOptions {
   const InjectedBug* injected_bug = nullptr;
   void (*surround)(Scenario& scenario) = nullptr;  // changes what the seed has decided
   Nanos chaos_time = 0;                            // 0: the seed decides
-  Age age = Age::newest;
-  bool transactions = false;  // whatever the seed has decided
-  bool print = false;         // the trace, on stdout
-  bool logs = false;          // the nodes' own log lines, on stderr
+  Features features = kOrdinaryFeatures;
+  bool print = false;  // the trace, on stdout
+  bool logs = false;   // the nodes' own log lines, on stderr
 };
 
 struct SimulationReport {
