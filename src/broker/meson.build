@@ -12,7 +12,7 @@ module_sources = files(
   'groups/coordinators.cpp', 'groups/forwarded_reads.cpp', 'groups/group_metrics.cpp', 'groups/lag_metrics.cpp', 'groups/lag_service.cpp',
   'groups/lag_survey.cpp',
   'transactions/pending_abort.cpp', 'transactions/transaction_router.cpp', 'transactions/transactions.cpp',
-  'admin/address_reporter.cpp', 'admin/admin_audit.cpp', 'admin/admin_relay.cpp', 'admin/audit_topic.cpp', 'admin/authorization_watch.cpp',
+  'admin/address_reporter.cpp', 'admin/admin_audit.cpp', 'admin/admin_relay.cpp', 'admin/audit_topic.cpp', 'admin/lease_renewer.cpp',
   'admin/budget_publisher.cpp', 'admin/canaries.cpp', 'admin/catalog_follower.cpp', 'admin/catalog_server.cpp',
   'admin/catalog_source.cpp', 'admin/controller_client.cpp', 'admin/controller_host.cpp',
   'admin/metadata_receiver.cpp', 'admin/placement_checks.cpp', 'admin/reconciler.cpp', 'admin/remote_catalog.cpp',

@@ -33,6 +33,10 @@ void Broker::on_partition(RaftGroupId, replica::Partition& partition) {
   metadata_receiver_->on_partition(partition);
 }
 
+void Broker::on_catalog_fence() {
+  core_reporter_->fence_changed();
+}
+
 void Broker::on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) {
   service_router_->receive({.address = {group, from}, .service = service}, payload);
 }

@@ -12,11 +12,13 @@ namespace {
 // The catalog is saved in the lowest version that can represent it. Version 2 adds nodes. Version 3 adds
 // leader preferences, the Raft group count and dynamic settings. Version 4 adds users, ACLs and quotas.
 // Version 5 adds credential origins, user groups, logouts, placements, draining nodes, mirrors and a split.
+// Version 6 adds the fence and the deleted topics.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;
 constexpr std::uint32_t kStateVersionOfLevel3 = 4;
 constexpr std::uint32_t kStateVersionOfLevel4 = 5;
+constexpr std::uint32_t kStateVersionOfLevel5 = 6;
 
 std::string principal_of(std::string_view user) {
   return std::string(auth::kPrincipalPrefix) + std::string(user);
@@ -36,6 +38,16 @@ void turn_off_retention(Settings& overrides) {
 }
 
 }  // namespace
+
+template <class Command>
+CatalogChange Catalog::apply_change(command::Fenced<Command> fenced) {
+  fence_ = fenced.fence;
+  if constexpr (std::same_as<Command, command::DeleteTopic>) {
+    if (const Topic* const topic = find(fenced.command.topic))
+      add(DeletedTopic{.id = topic->id, .name = topic->name, .fence = fence_, .groups = groups_of(*topic)});
+  }
+  return apply_change(std::move(fenced.command));
+}
 
 CatalogChange Catalog::apply(Index index, ByteView command) {
   if (index <= applied_) return {};
@@ -294,6 +306,38 @@ CatalogChange Catalog::apply_change(const command::CopyAccess& command) {
   return change;
 }
 
+CatalogChange Catalog::apply_change(const command::ForgetTopics& command) {
+  for (const TopicId& id : command.topics) {
+    if (const auto name = deleted_names_.extract(id)) deleted_.erase(name.mapped());
+  }
+  return {};
+}
+
+void Catalog::add(DeletedTopic deleted) {
+  deleted_names_.emplace(deleted.id, deleted.name);
+  std::string name = deleted.name;
+  deleted_.insert_or_assign(std::move(name), std::move(deleted));
+}
+
+const DeletedTopic* Catalog::find_deleted(std::string_view name) const {
+  const auto found = deleted_.find(name);
+  return found == deleted_.end() ? nullptr : &found->second;
+}
+
+const DeletedTopic* Catalog::find_deleted(const TopicId& id) const {
+  const auto found = deleted_names_.find(id);
+  return found == deleted_names_.end() ? nullptr : find_deleted(std::string_view(found->second));
+}
+
+std::vector<RaftGroupId> Catalog::groups_of(const Topic& topic) const {
+  std::set<RaftGroupId> groups;
+  for (const PartitionAssignment& partition : topic.partitions) {
+    groups.insert(partition.group);
+    if (split_ && split_->moves(partition.id)) groups.insert(split_->child);
+  }
+  return {groups.begin(), groups.end()};
+}
+
 const CopiedAccess& Catalog::copied_access(Index mirror) const {
   static const CopiedAccess none;
   const auto found = copied_access_.find(mirror);
@@ -347,8 +391,9 @@ const GroupContents& Catalog::contents(RaftGroupId group) const {
 void Catalog::save(std::vector<std::byte>& out) const {
   ByteWriter writer(out);
   const auto sources = topic_sources();
+  const bool of_level_5 = fence_ != Fence(0);
   const bool of_level_4 =
-      !mirrors_.empty() || !sources.empty() || !logouts_.empty() || !placements_.empty() ||
+      of_level_5 || !mirrors_.empty() || !sources.empty() || !logouts_.empty() || !placements_.empty() ||
       !draining_.empty() || std::ranges::any_of(users_, [](const auto& named) {
         return named.second.origin != CredentialOrigin::unrecorded || !named.second.groups.empty();
       });
@@ -356,7 +401,8 @@ void Catalog::save(std::vector<std::byte>& out) const {
   const bool of_level_2 =
       !leader_preferences_.empty() || !settings_.empty() || groups_ != RaftGroupCount() || of_level_3;
   const bool with_nodes = !nodes_.nodes.empty() || of_level_2;
-  writer.number(of_level_4   ? kStateVersionOfLevel4
+  writer.number(of_level_5   ? kStateVersionOfLevel5
+                : of_level_4 ? kStateVersionOfLevel4
                 : of_level_3 ? kStateVersionOfLevel3
                 : of_level_2 ? kStateVersionOfLevel2
                 : with_nodes ? kStateVersionWithNodes
@@ -389,40 +435,27 @@ void Catalog::save(std::vector<std::byte>& out) const {
   for (const auto& [name, mirror] : mirrors_) write_fields(writer, mirror);
   write_fields(writer, sources);
   write_fields(writer, copied_access_);
+  if (of_level_5) {
+    write_fields(writer, fence_);
+    writer.number(static_cast<std::uint32_t>(deleted_.size()));
+    for (const auto& [name, deleted] : deleted_) write_fields(writer, deleted);
+  }
   if (split_) write_fields(writer, *split_);
 }
 
 Status Catalog::load(ByteView state) {
   ByteReader reader(state);
   const auto version = reader.number<std::uint32_t>();
-  if (version < kStateVersion || version > kStateVersionOfLevel4) {
+  if (version < kStateVersion || version > kStateVersionOfLevel5) {
     return fail(Errc::unsupported, "the metadata in the checkpoint has version " + std::to_string(version) +
-                                       ", but this build reads versions 1 to 5; use the build that wrote it");
+                                       ", but this build reads versions 1 to 6; use the build that wrote it");
   }
-  topics_.clear();
-  names_.clear();
-  contents_.clear();
-  partition_count_ = 0;
-  groups_used_ = RaftGroupId(0);
+  *this = {};
   applied_ = read_fields<Index>(reader);
   const auto next = read_fields<PartitionId>(reader);
   for (std::uint32_t topics = reader.count(1); topics > 0 && !reader.failed(); --topics)
     add(read_fields<Topic>(reader));
   next_partition_id_ = std::max(next_partition_id_, next);
-  nodes_ = {};
-  draining_.clear();
-  leader_preferences_.clear();
-  placements_.clear();
-  settings_.clear();
-  groups_ = {};
-  split_.reset();
-  users_.clear();
-  logouts_.clear();
-  acls_.clear();
-  acl_count_ = 0;
-  quotas_.clear();
-  mirrors_.clear();
-  copied_access_.clear();
   if (version >= kStateVersionWithNodes) nodes_ = read_fields<NodeList>(reader);
   if (version >= kStateVersionOfLevel2) {
     leader_preferences_ = read_fields<std::vector<LeaderPreference>>(reader);
@@ -437,6 +470,11 @@ Status Catalog::load(ByteView state) {
       quotas_.insert(std::move(each));
   }
   if (version >= kStateVersionOfLevel4) load_level_4(reader);
+  if (version >= kStateVersionOfLevel5) {
+    fence_ = read_fields<Fence>(reader);
+    for (DeletedTopic& deleted : read_fields<std::vector<DeletedTopic>>(reader)) add(std::move(deleted));
+  }
+  if (version >= kStateVersionOfLevel4 && !reader.at_end()) split_ = read_fields<Split>(reader);
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint cannot be decoded");
   return {};
 }
@@ -461,7 +499,6 @@ void Catalog::load_level_4(ByteReader& reader) {
                               {keys.quotas.begin(), keys.quotas.end()},
                               {keys.users.begin(), keys.users.end()}};
   }
-  if (!reader.at_end()) split_ = read_fields<Split>(reader);
 }
 
 const Mirror* Catalog::find_mirror(std::string_view name) const {

@@ -20,12 +20,20 @@ std::vector<std::byte> encode_node_report(const NodeReport& report) {
   std::vector<std::byte> bytes;
   ByteWriter writer(bytes);
   write_fields(writer, report);
+  write_fields(writer, report.lease);
+  write_fields(writer, report.catalog_fence);
+  for (const ReportedReplica& replica : report.replicas) write_fields(writer, replica.fence);
   return bytes;
 }
 
 std::optional<NodeReport> decode_node_report(ByteView bytes) {
   ByteReader reader(bytes);
   auto report = read_fields<NodeReport>(reader);
+  if (!reader.at_end()) {
+    report.lease = read_fields<LeaseState>(reader);
+    report.catalog_fence = read_fields<Fence>(reader);
+    for (ReportedReplica& replica : report.replicas) replica.fence = read_fields<Fence>(reader);
+  }
   if (reader.failed() || !std::ranges::all_of(report.led, is_well_formed)) return std::nullopt;
   return report;
 }

@@ -321,6 +321,17 @@ Status check_against_file(const NodeOptions& of_file, std::string_view name, std
                   "\", and a dynamic setting can only be stricter: change the file and restart the node");
 }
 
+bool is_topic_default(std::string_view key) {
+  return find_topic_default(key) != nullptr;
+}
+
+bool is_about_cleanup(std::string_view key) {
+  constexpr std::array<std::string_view, 5> kKeys = {
+      "cleanup.policy", "delete.retention.ms", "min.compaction.lag.ms", "retention.bytes", "retention.ms"};
+  const TopicKey* const of_default = find_topic_default(key);
+  return std::ranges::count(kKeys, of_default != nullptr ? of_default->name : key) > 0;
+}
+
 std::span<const NodeKey> node_keys() {
   return kNodeKeys;
 }

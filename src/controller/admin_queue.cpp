@@ -13,8 +13,15 @@
 namespace esc::controller {
 namespace {
 
-// Returns true if the request may have revoked a permission. This includes a request that found nothing to
-// remove, because a retry after a lost response must also wait until the revocation is in effect.
+bool changes_cleanup(const Host& host, const catalog::SettingsChange& wanted) {
+  return host.options.nodes.size() > 1 &&
+         (wanted.replaces_all ||
+          std::ranges::any_of(wanted.changes, catalog::is_about_cleanup, &catalog::ConfigChange::key));
+}
+
+// Returns true if the request may have revoked a permission of a client, or that of a node to delete records.
+// This includes a request that found nothing to remove, because a retry after a lost response must also wait
+// until the revocation is in effect.
 bool revokes(const Host& host, const catalog::CatalogRequest& admin_request) {
   const bool is_gone = admin_request.outcome.code == wire::ErrorCode::resource_not_found;
   if (admin_request.outcome.code != wire::ErrorCode::none && !is_gone) return false;
@@ -29,9 +36,13 @@ bool revokes(const Host& host, const catalog::CatalogRequest& admin_request) {
            std::ranges::any_of(
                rules->added, [](const auth::Acl& rule) { return rule.permission == auth::Permission::deny; });
   }
-  if (const auto* const settings = std::get_if<catalog::ConfigureOwner>(&admin_request.asked))
+  if (const auto* const settings = std::get_if<catalog::ConfigureOwner>(&admin_request.asked)) {
     return std::ranges::any_of(settings->wanted.changes, catalog::is_about_access,
-                               &catalog::ConfigChange::key);
+                               &catalog::ConfigChange::key) ||
+           (settings->owner.type == catalog::SettingsOwner::kNode && changes_cleanup(host, settings->wanted));
+  }
+  if (const auto* const settings = std::get_if<catalog::ConfigureTopic>(&admin_request.asked))
+    return changes_cleanup(host, settings->wanted);
   return std::holds_alternative<catalog::RemoveUser>(admin_request.asked);
 }
 
@@ -96,7 +107,7 @@ bool AdminQueue::proposes_placement() {
 }
 
 std::uint32_t AdminQueue::do_work(Nanos now, Index known, Preconditions met) {
-  const std::uint32_t replied = reply_to_revocations(known);
+  const std::uint32_t replied = reply_to_delayed(now, known) + resume_parked(now);
   if (replied > 0 || batches_.empty() || batches_.front().asking) return replied;
   AdminBatch& batch = batches_.front();
   if (!batch.was_applied) {
@@ -105,30 +116,36 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known, Preconditions met) {
       batch.term = group_.term();
       if (!met.sized && batch.depends_on_group_count) return 0;
       if (!met.nodes_committed && batch.changes_placements) return 0;
-      if (upgrade_.initial_level_pending() || !propose(batch)) return 0;
+      if (upgrade_.initial_level_pending() || !propose(batch, now)) return 0;
     } else {
       if (!settle_last(batch, now)) return 0;
-      if (hand_over(batch)) return 1;
+      if (hand_over(batch, now)) return 1;
       reject_rest(batch);
     }
     batch.was_applied = true;
   }
   if (batch.last_index > known || !known_everywhere(batch, now)) return 0;
   batches_.pop_front();
-  note_revocations(batch, batch.admin_requests.size());
+  note_delays(batch, batch.admin_requests.size(), now);
   reply(batch);
   return 1;
 }
 
-// --- revocations -----------------------------------------------------------------------------------
+// --- delayed replies -------------------------------------------------------------------------------
 
-// Marks the batch as a revocation if one of its first `admin_requests` entries, which are applied, revokes a
-// permission.
-void AdminQueue::note_revocations(AdminBatch& batch, std::size_t admin_requests) const {
-  if (batch.validate_only || host_.injected_bug == InjectedBug::revoked_early) return;
-  if (std::ranges::none_of(
-          std::span(batch.admin_requests).first(admin_requests),
-          [&](const catalog::CatalogRequest& admin_request) { return revokes(host_, admin_request); }))
+// Notes for what the reply must wait, given that the first `admin_requests` entries are applied.
+void AdminQueue::note_delays(AdminBatch& batch, std::size_t admin_requests, Nanos now) const {
+  if (batch.validate_only) return;
+  const auto applied = std::span(batch.admin_requests).first(admin_requests);
+  const auto is_unconfirmed = [this](const auto& each) {
+    return !fences_.unconfirmed(each, master_.fence()).empty();
+  };
+  if (host_.injected_bug != InjectedBug::fence_not_awaited && std::ranges::any_of(applied, is_unconfirmed)) {
+    batch.fence = master_.fence();
+    batch.fence_deadline = now + Fences::kTimeout;
+  }
+  if (host_.injected_bug == InjectedBug::revoked_early ||
+      std::ranges::none_of(applied, [this](const auto& each) { return revokes(host_, each); }))
     return;
   batch.revoked_at = host_.env.clock.since_boot();
   // An earlier change may have removed the permission, and other nodes may not have applied it yet.
@@ -136,22 +153,32 @@ void AdminQueue::note_revocations(AdminBatch& batch, std::size_t admin_requests)
 }
 
 void AdminQueue::reply(AdminBatch& batch) {
-  if (batch.revoked_at == 0) return batch.complete();
-  revocations_.push_back(batch);
+  if (!batch.delays_response()) return batch.complete();
+  delayed_.push_back(batch);
 }
 
-std::uint32_t AdminQueue::reply_to_revocations(Index known) {
+bool AdminQueue::is_confirmed(AdminBatch& batch) const {
+  if (batch.fence == Fence(0)) return true;
+  while (batch.confirmed < batch.admin_requests.size() &&
+         fences_.unconfirmed(batch.admin_requests[batch.confirmed], batch.fence).empty())
+    ++batch.confirmed;
+  return batch.confirmed == batch.admin_requests.size();
+}
+
+std::uint32_t AdminQueue::reply_to_delayed(Nanos now, Index known) {
   std::uint32_t replied = 0;
-  revocations_.for_each([&](AdminBatch& batch) {
-    if (!holds_everywhere(batch, known)) {
-      if (!host_.shutting_down()) return;
-      for (catalog::CatalogRequest& admin_request : batch.admin_requests) {
-        if (!revokes(host_, admin_request)) continue;
-        admin_request.reject(
-            wire::ErrorCode::request_timed_out,
-            "the change was applied, but this node is shutting down; an isolated node may use the "
-            "previous state for up to 6 seconds");
-      }
+  delayed_.for_each([&](AdminBatch& batch) {
+    const bool leases_ended = batch.revoked_at == 0 || holds_everywhere(batch, known);
+    const bool confirmed = is_confirmed(batch);
+    if (!host_.shutting_down() && (!leases_ended || (!confirmed && now < batch.fence_deadline))) return;
+    for (std::size_t i = 0; i < batch.admin_requests.size(); ++i) {
+      catalog::CatalogRequest& admin_request = batch.admin_requests[i];
+      if (!confirmed && i >= batch.confirmed) fences_.reject_unconfirmed(admin_request, batch.fence);
+      if (leases_ended || !revokes(host_, admin_request)) continue;
+      admin_request.reject(
+          wire::ErrorCode::request_timed_out,
+          "the change was applied, but this node is shutting down; an isolated node may use the "
+          "previous state for up to 6 seconds");
     }
     ++replied;
     batch.unlink();
@@ -163,7 +190,7 @@ std::uint32_t AdminQueue::reply_to_revocations(Index known) {
 // Returns true if every node has applied the change or no longer has a lease from before it.
 bool AdminQueue::holds_everywhere(const AdminBatch& batch, Index known) const {
   const Nanos now = host_.env.clock.since_boot();
-  if (now >= batch.revoked_at + AuthorizationLease::kOver) return true;
+  if (now >= batch.revoked_at + CatalogLease::kOver) return true;
   if (batch.last_index > known) return false;
   return std::ranges::all_of(catalog::listed_nodes(master_, host_.options), [&](const NodeRecord& node) {
     const NodeId id = node.node;
@@ -193,7 +220,7 @@ catalog::ValidationContext AdminQueue::validation_context(const AdminBatch& batc
 
 // Proposes the admin requests one at a time, validating each after the previous one is applied. Returns true
 // when all outcomes are final.
-bool AdminQueue::propose(AdminBatch& batch) {
+bool AdminQueue::propose(AdminBatch& batch, Nanos now) {
   if (batch.validate_only && master_.applied() >= batch.last_index) validate(batch);
   while (master_.applied() >= batch.last_index) {
     batch.committed = std::max(batch.committed, batch.expected);
@@ -203,7 +230,11 @@ bool AdminQueue::propose(AdminBatch& batch) {
     if (!admin_request.settled)
       command = catalog::validate_request(validation_context(batch), master_, admin_request);
     if (command && host_.injected_bug == InjectedBug::half_a_change) drop_half(*command);
-    if (command) {
+    if (const catalog::DeletedTopic* const predecessor = command ? fences_.predecessor(*command) : nullptr) {
+      if (park(batch, *predecessor, now)) return false;
+      fences_.reject_creation(admin_request, *predecessor);
+    } else if (command) {
+      fences_.add_fence(admin_request, *command);
       const auto index =
           group_.append_command(logfmt::EntryKind::metadata, PartitionId(0), catalog::encode(*command));
       if (!index && index.error() == Errc::busy) return false;  // retry in the next iteration
@@ -218,6 +249,29 @@ bool AdminQueue::propose(AdminBatch& batch) {
     ++batch.cursor;
   }
   return false;
+}
+
+bool AdminQueue::park(AdminBatch& batch, const catalog::DeletedTopic& predecessor, Nanos now) {
+  if (batch.fence_deadline == 0) batch.fence_deadline = now + Fences::kTimeout;
+  if (batch.automatic || now >= batch.fence_deadline || host_.shutting_down()) return false;
+  for (std::size_t i = 0; i < batch.committed; ++i) batch.admin_requests[i].settled = true;
+  batch.predecessor = predecessor.id;
+  parked_.push_back(batches_.pop_front());
+  return true;
+}
+
+std::uint32_t AdminQueue::resume_parked(Nanos now) {
+  std::uint32_t resumed = 0;
+  parked_.for_each([&](AdminBatch& batch) {
+    if (master_.find_deleted(batch.predecessor) != nullptr && now < batch.fence_deadline &&
+        group_.leading() && !host_.shutting_down())
+      return;
+    if (!batch.still_allowed()) batch.reject_outdated();
+    batch.unlink();
+    batches_.push_back(batch);
+    ++resumed;
+  });
+  return resumed;
 }
 
 // Handles a validate_only batch. The changes are applied to a copy of the catalog, so that each request sees
@@ -278,11 +332,11 @@ bool AdminQueue::settle_last(AdminBatch& batch, Nanos now) {
 }
 
 // Automatic topic creation is not forwarded while there is no leader.
-bool AdminQueue::hand_over(AdminBatch& batch) {
+bool AdminQueue::hand_over(AdminBatch& batch, Nanos now) {
   if (!batch.forward) return false;
   if (batch.automatic && group_.leader() == NodeId(0)) return false;
   for (std::size_t i = 0; i < batch.committed; ++i) batch.admin_requests[i].settled = true;
-  note_revocations(batch, batch.committed);
+  note_delays(batch, batch.committed, now);
   batch.last_index = master_.applied();
   batches_.pop_front();
   batch.forward();

@@ -22,7 +22,8 @@ struct Controller::Parts {
   InitialSizing sizing{host, group, committed.state()};
   MoveTracker moves{host, group, committed.state()};
   ForwardedBatches forwarded{host.rpc};
-  AdminQueue queue{host, group, committed.state(), upgrade, leases.given()};
+  Fences fences{host, group, committed.state()};
+  AdminQueue queue{host, group, committed.state(), upgrade, leases.given(), fences};
   Balancer balancer{host, group, committed.state(), queue};
 };
 
@@ -88,6 +89,7 @@ std::uint32_t Controller::do_work(Nanos now, const HostProgress& progress) {
   if (!progress.started) return work;
   parts.leases.do_work();
   parts.moves.do_work(now);
+  parts.fences.do_work();
   // The placements and the node list are validated against each other, so only one may have an uncommitted
   // change.
   const catalog::Catalog& master = parts.committed.state();

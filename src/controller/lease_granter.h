@@ -1,4 +1,4 @@
-// Grants authorization leases on the leader of Raft group 0. esc/controller/authorization_lease.h has the
+// Grants catalog leases on the leader of Raft group 0. esc/controller/catalog_lease.h has the
 // protocol. A lease is the catalog index at a confirmed leadership, which the leaders of other Raft groups
 // also request before they change their members.
 //
@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include "esc/controller/authorization_lease.h"
+#include "esc/controller/catalog_lease.h"
 #include "esc/controller/host.h"
 #include "esc/replica/raft_group.h"
 

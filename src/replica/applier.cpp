@@ -68,6 +68,7 @@ void Applier::apply_change(std::uint64_t serial) {
         begun_at_ = std::max(kFeatureLevelFirst, FeatureLevel(header_of(record).level_max));
       break;
     case logfmt::EntryKind::level: adopt_level(decode_level(body), header_of(record).timestamp_ms); break;
+    case logfmt::EntryKind::catalog_fence: parts_.catalog.adopt_fence(decode_fence(body)); break;
     case logfmt::EntryKind::partition_config: set_rolling(partition, body); break;
     case logfmt::EntryKind::sequence: parts_.derived_state.remember_sequence(record); break;
     case logfmt::EntryKind::mirror_mark: parts_.derived_state.remember_mark(record); break;

@@ -42,6 +42,10 @@ std::vector<std::byte> encode_level(FeatureLevel level) {
   return body_of([&](ByteWriter& writer) { writer.number(level.value()); });
 }
 
+std::vector<std::byte> encode_fence(Fence fence) {
+  return body_of([&](ByteWriter& writer) { writer.number(fence.value()); });
+}
+
 std::vector<std::byte> encode_sequence(const ProducerBatch& batch) {
   return body_of([&](ByteWriter& writer) {
     writer.number(batch.key.producer);
@@ -95,6 +99,10 @@ std::optional<Offset> decode_log_start(ByteView body) {
 
 FeatureLevel decode_level(ByteView body) {
   return FeatureLevel(ByteReader(body).number<std::uint16_t>());
+}
+
+Fence decode_fence(ByteView body) {
+  return Fence(ByteReader(body).number<std::uint64_t>());
 }
 
 std::optional<ProducerBatch> decode_sequence(PartitionId partition, ByteView body) {

@@ -7,6 +7,7 @@
 
 #include "esc/base/bytes.h"
 #include "esc/base/feature_level.h"
+#include "esc/base/fence.h"
 #include "esc/replica/partition.h"
 #include "memory/producer_state.h"
 
@@ -22,6 +23,7 @@ struct ProducerIdBlock {
 [[nodiscard]] std::vector<std::byte> encode_rolling(const store::RollRules& rules);
 [[nodiscard]] std::vector<std::byte> encode_log_start(Offset start);
 [[nodiscard]] std::vector<std::byte> encode_level(FeatureLevel level);
+[[nodiscard]] std::vector<std::byte> encode_fence(Fence fence);
 [[nodiscard]] std::vector<std::byte> encode_sequence(const ProducerBatch& batch);
 [[nodiscard]] std::vector<std::byte> encode_producer_ids(const ProducerIdBlock& block);
 [[nodiscard]] std::vector<std::byte> encode_mark(const MirrorMark& mark);
@@ -30,6 +32,7 @@ struct ProducerIdBlock {
 [[nodiscard]] std::optional<store::RollRules> decode_rolling(ByteView body);
 [[nodiscard]] std::optional<Offset> decode_log_start(ByteView body);
 [[nodiscard]] FeatureLevel decode_level(ByteView body);
+[[nodiscard]] Fence decode_fence(ByteView body);
 [[nodiscard]] std::optional<ProducerBatch> decode_sequence(PartitionId partition, ByteView body);
 [[nodiscard]] std::optional<ProducerIdBlock> decode_producer_ids(ByteView body);
 // Returns null for malformed input.

@@ -22,7 +22,8 @@ void FollowerReads::update(Nanos now) {
 
 bool FollowerReads::allowed() const {
   if (group_.context.is_injected(InjectedBug::lagging_follower_serves)) return true;
-  return caught_up_at_.has_value() && !snapshots_.fetching() && !group_.context.failed;
+  return caught_up_at_.has_value() && !snapshots_.fetching() && !group_.context.failed &&
+         group_.catalog.reached_fence();
 }
 
 // A peer that has been sent all committed entries is caught up when they arrive. With a weaker condition, the

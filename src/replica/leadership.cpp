@@ -37,7 +37,7 @@ void Leadership::change(const raft::LeadershipChange& change) {
 }
 
 void Leadership::committed(Index index) {
-  if (noop_index_ == Index(0) || index < noop_index_ || !catalog_current_ || is_outdated()) return;
+  if (noop_index_ == Index(0) || index < noop_index_ || !parts_.catalog.may_lead() || is_outdated()) return;
   noop_index_ = Index(0);
   parts_.set_leading(true);
   parts_.participant.begin_leadership();
@@ -45,11 +45,6 @@ void Leadership::committed(Index index) {
   const RaftGroupId group = context.options.id;
   context.logger.info("group_leading", {{"group", group}, {"term", noop_term_}, {"commit", index}});
   context.listener.on_leading(group, noop_term_);
-}
-
-void Leadership::set_catalog_current(bool current) {
-  catalog_current_ = current;
-  if (current) committed(parts_.commit);
 }
 
 void Leadership::lose() {
@@ -108,7 +103,7 @@ void Leadership::balance(Nanos now) {
     return peer.node == wanted && peer.state == raft::ProgressState::replicate;
   });
   const bool fit = wanted != options.node && stays(wanted) && core.configuration().is_voter(wanted) &&
-                   found != peers.end() &&
+                   found != peers.end() && parts_.catalog.lease_of(wanted) != LeaseState::lost &&
                    core.last_index() - found->match <= kEntriesBehindMax + found->inflight.count();
   // A node whose disk hangs still receives entries, but it cannot win the election that a handover starts.
   const bool stalled = fit && balance_at_ != 0 && now >= balance_at_ && found->match < balance_index_;
@@ -149,7 +144,7 @@ void Leadership::evaluate_fitness(Nanos now) {
   const bool needed = now - parts_.peers->leader_heard_at() >= kFullLeadsAfter;
   // A node being decommissioned stays electable, because it may be the only one with all entries. It
   // transfers leadership immediately.
-  parts_.log.set_electable(((!full && catalog_current_) || needed) &&
+  parts_.log.set_electable(((!full && parts_.catalog.may_lead()) || needed) &&
                            parts_.membership->matches_configuration() && !parts_.snapshots.fetching() &&
                            parts_.log.has_room_to_lead() && !is_outdated());
   yield_without_catalog(now);
@@ -165,24 +160,33 @@ void Leadership::evaluate_fitness(Nanos now) {
   }
 }
 
-// The voters are asked in turn, because only one with a current catalog accepts.
+// The voters are asked in turn, because only one with a current catalog accepts. A leader that only lacks the
+// lease still serves, so it asks only voters that can take over and have one.
 void Leadership::yield_without_catalog(Nanos now) {
   constexpr Nanos kYieldAfter = 500 * kMillisecond;
   const raft::Core& core = parts_.log.core();
-  if (catalog_current_ || !core.is_leader() || handing_over()) {
+  const RaftGroupContext& context = parts_.context;
+  const bool outdated = !parts_.catalog.may_lead();
+  if (!core.is_leader() || handing_over() ||
+      (!outdated && (parts_.catalog.lease_of(core.node()) != LeaseState::lost ||
+                     context.is_injected(InjectedBug::leads_without_lease)))) {
     yield_at_ = 0;
     return;
   }
-  if (yield_at_ == 0) yield_at_ = now + kYieldAfter;
+  if (yield_at_ == 0) yield_at_ = now + (outdated ? kYieldAfter : std::max(kYieldAfter, balance_pause_));
   if (now < yield_at_ || core.peers().empty()) return;
   yield_at_ = 0;
-  const NodeId next = core.peers()[yields_++ % core.peers().size()].node;
+  const raft::Progress& peer = core.peers()[yields_++ % core.peers().size()];
+  const NodeId next = peer.node;
+  if (!outdated && (parts_.catalog.lease_of(next) != LeaseState::held || !peer.in_sync(now) || !stays(next)))
+    return;
   if (!parts_.log.transfer_leadership(next)) return;
-  yielding_ = true;
-  const RaftGroupContext& context = parts_.context;
-  context.logger.log_limited(
-      yield_limiter_, obs::LogLevel::info, "leadership_offered",
-      {{"group", context.options.id}, {"to", next}, {"why", "this node's cluster metadata is out of date"}});
+  yielding_ = outdated;
+  context.logger.log_limited(yield_limiter_, obs::LogLevel::info, "leadership_offered",
+                             {{"group", context.options.id},
+                              {"to", next},
+                              {"why", outdated ? "this node's cluster metadata is out of date"
+                                               : "this node cannot reach the controller"}});
 }
 
 void Leadership::begin_handover() {

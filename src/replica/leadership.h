@@ -1,5 +1,5 @@
 // Handles leadership changes of a Raft group. A leader transfers leadership when another node is the
-// preferred leader, or when its own disk is full.
+// preferred leader, when its own disk is full, or when its node lacks a current catalog or a catalog lease.
 //
 // A new leader may assign offsets only after the first entry of its term is committed. Before that, the
 // leader may not have applied all acknowledged writes of earlier terms.
@@ -32,8 +32,6 @@ class Leadership {
   void set_preferred(NodeId node);
   [[nodiscard]] NodeId preferred() const;
   void hurry() { hurried_ = true; }
-  // See RaftGroup::set_catalog_current().
-  void set_catalog_current(bool current);
   void balance(Nanos now);
   void transfer_ended(bool done);
   // Updates whether this node may stand for election. A node with a full disk normally does not, because as
@@ -56,7 +54,6 @@ class Leadership {
   RaftGroupParts& parts_;
   Term noop_term_;
   Index noop_index_;  // this node starts serving as leader when this entry commits
-  bool catalog_current_ = true;
   Nanos handover_deadline_ = 0;
   NodeId preferred_;  // 0 if no preference is set
   bool hurried_ = false;
@@ -69,7 +66,7 @@ class Leadership {
   Nanos balanced_at_ = 0;  // when the last transfer to the preferred node began, or 0
   bool returned_ = false;  // this node became the leader again soon after that transfer
   Nanos full_since_ = 0;   // when the disk became full, or 0 if it is not full
-  Nanos yield_at_ = 0;     // 0 unless this node is the leader and its catalog is out of date
+  Nanos yield_at_ = 0;     // 0 unless this node is the leader and lacks a current catalog or a lease
   std::size_t yields_ = 0;
   bool yielding_ = false;
   obs::LogLimiter yield_limiter_{.burst = 1, .interval = 60 * kSecond};

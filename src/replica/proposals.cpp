@@ -235,4 +235,13 @@ void Proposals::raise_level(FeatureLevel level) {
   if (append_command(logfmt::EntryKind::level, PartitionId(0), encode_level(level))) level_proposed_ = level;
 }
 
+bool Proposals::propose_catalog_fence() {
+  if (fence_proposed_at_ > group_.commit || group_.context.level < kLevelOfFences) return false;
+  const std::optional<Fence> fence = group_.catalog.next_fence(group_.log.core().configuration());
+  if (!fence) return false;
+  const auto index = append_command(logfmt::EntryKind::catalog_fence, PartitionId(0), encode_fence(*fence));
+  if (index) fence_proposed_at_ = *index;
+  return index.has_value();
+}
+
 }  // namespace esc::replica

@@ -37,8 +37,12 @@ class Proposals final : public CommandLog {
   [[nodiscard]] std::expected<std::int64_t, Errc> take_producer_id();
   [[nodiscard]] std::expected<Index, Errc> skip_foreign_producer_ids();
   void raise_level(FeatureLevel level);
+  bool propose_catalog_fence();
   void gain_leadership();
-  void lose_leadership() { level_proposed_ = FeatureLevel(0); }
+  void lose_leadership() {
+    level_proposed_ = FeatureLevel(0);
+    fence_proposed_at_ = Index(0);
+  }
   // Returns ok if commands are accepted now.
   [[nodiscard]] Errc rejection() const;
 
@@ -63,6 +67,7 @@ class Proposals final : public CommandLog {
   Checkpointer& checkpointer_;
   Nanos strict_until_ = 0;       // see overtakes_first_batch()
   FeatureLevel level_proposed_;  // the feature level that this leader has proposed, or 0
+  Index fence_proposed_at_;      // the index of this leader's last `catalog_fence` entry, or 0
 };
 
 }  // namespace esc::replica

@@ -359,8 +359,21 @@ void RaftGroup::hurry_balance() {
   parts_->leadership.hurry();
 }
 
-void RaftGroup::set_catalog_current(bool current) {
-  parts_->leadership.set_catalog_current(current);
+void RaftGroup::set_catalog_state(const CatalogState& state) {
+  parts_->catalog.set_state(state);
+  parts_->leadership.committed(parts_->commit);
+}
+
+Fence RaftGroup::catalog_fence() const {
+  return parts_->catalog.fence();
+}
+
+bool RaftGroup::reached_catalog_fence() const {
+  return parts_->catalog.reached_fence();
+}
+
+bool RaftGroup::propose_catalog_fence() {
+  return parts_->proposals.propose_catalog_fence();
 }
 
 void RaftGroup::begin_handover() {

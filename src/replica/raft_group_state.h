@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "catalog_guard.h"
 #include "log/replicated_log.h"
 #include "memory/derived_state.h"
 #include "partitions/partition_set.h"
@@ -38,6 +39,7 @@ struct RaftGroupState {
   }
 
   RaftGroupContext context;
+  CatalogGuard catalog{context};
   FrameRing ring;
   TailCache tail_cache;
   PartitionSet partitions;

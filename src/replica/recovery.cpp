@@ -113,6 +113,7 @@ Status Recovery::load_checkpoint() {
   context.lineage = checkpoint_.lineage;
   newest_time_ = checkpoint_.log_ms;
   parts_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
+  parts_.catalog.adopt_fence(checkpoint_.catalog_fence);
   parts_.partitions.highest_id().raise_to(checkpoint_.partition_max);
   parts_.partitions.highest_id().checkpointed(checkpoint_.through);
   if (Status status = context.state_machines.load(checkpoint_); !status)

@@ -341,7 +341,8 @@ void Compaction::swap() {
       row.size() > sources_.size() &&
       std::equal(sources_.begin(), sources_.end(), row.begin(),
                  [](const Segment* source, const auto& now) { return source == now.get(); });
-  if (!as_before || cancelled_) return finish(Errc::closed);
+  if (!as_before || cancelled_ || (op_.still_wanted != nullptr && !op_.still_wanted(op_)))
+    return finish(Errc::closed);
   const Offset end = sources_.back()->next;
   ESC_ASSERT(output().next == end);
   const auto count = static_cast<std::ptrdiff_t>(sources_.size());

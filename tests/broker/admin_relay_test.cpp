@@ -7,7 +7,7 @@
 #include "../../src/controller/forwarded_batches.h"
 #include "esc/base/prng.h"
 #include "esc/controller/admin_codec.h"
-#include "esc/controller/authorization_lease.h"
+#include "esc/controller/catalog_lease.h"
 #include "esc/peer/services.h"
 #include "peer/rpc_world.h"
 
@@ -258,7 +258,7 @@ TEST(AdminRelay, an_old_leader_has_the_time_to_outwait_leases_when_it_has_locked
       ask(node, {{catalog::ChangeUser{.name = "mallory", .locked = catalog::FlagChange::yes}}});
   node.view.leader = NodeId(3);
   node.turn();
-  node.turn(controller::AuthorizationLease::kOver);
+  node.turn(controller::CatalogLease::kOver);
   EXPECT_TRUE(node.replied.empty());
   apply_change(node, leader, ErrorCode::none, Index(0));
   node.turn();

@@ -7,7 +7,7 @@
 // among the cases. Times are ages in ticks, which end at the point from which on they do not matter. That
 // makes the number of states finite, and all are seen.
 //
-// include/esc/controller/authorization_lease.h is the same rule for real.
+// include/esc/controller/catalog_lease.h is the same rule for real.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -76,6 +76,30 @@ TEST(Catalog, a_saved_catalog_loads_to_the_same_state) {
   EXPECT_EQ(loaded.applied(), Index(3));
 }
 
+TEST(Catalog, a_fenced_deletion_during_a_split_is_kept_until_it_is_forgotten) {
+  Catalog catalog;
+  Topic deleted = topic(1, "a", 1, 1);
+  deleted.partitions[0].group = RaftGroupId(1);
+  catalog.apply(Index(1), create_command(deleted));
+  catalog.apply(Index(2),
+                encode(command::BeginSplit{{RaftGroupId(1), RaftGroupId(2), {PartitionId(1)}}, {3, 1}}));
+  EXPECT_TRUE(
+      catalog.apply(Index(3), encode(command::Fenced<command::DeleteTopic>{Fence(9), {deleted.id}})).removed);
+  std::vector<std::byte> saved;
+  catalog.save(saved);
+  EXPECT_EQ(load_le<std::uint32_t>(saved.data()), 6U);
+  Catalog loaded;
+  ASSERT_TRUE(loaded.load(saved).has_value());
+  EXPECT_TRUE(loaded.is_new_child(RaftGroupId(2)));
+  ASSERT_NE(loaded.find_deleted("a"), nullptr);
+  EXPECT_EQ(loaded.find_deleted(deleted.id), loaded.find_deleted("a"));
+  EXPECT_EQ(loaded.find_deleted("a")->fence, Fence(9));
+  EXPECT_EQ(loaded.find_deleted("a")->groups, (std::vector{RaftGroupId(1), RaftGroupId(2)}));
+  loaded.apply(Index(4), encode(command::ForgetTopics{{deleted.id}}));
+  EXPECT_TRUE(loaded.deleted_topics().empty());
+  EXPECT_EQ(loaded.fence(), Fence(9));
+}
+
 TEST(Catalog, every_truncation_of_a_saved_catalog_is_refused) {
   Catalog catalog;
   catalog.apply(Index(1), create_command(topic(1, "orders", 1, 3)));
@@ -488,7 +512,13 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
       {command::CopyAccess{
            Index(3), {.users = {"a"}}, {.users = {{{.name = "b", .locked = true, .groups = {"g"}}}}}},
        CatalogBytes()(1, 25)(8, 3)(4, 0)(4, 0)(4, 1)("a")(4, 0)(4, 0)(4, 1)("b")(1, 0)(1, 1)(4, 0)(4, 0)(
-           1, 0)(4, 1)("g")}};
+           1, 0)(4, 1)("g")},
+      {command::Fenced<command::DeleteTopic>{Fence(9), {topic_id(1)}}, CatalogBytes()(1, 26)(8, 9).id(1)},
+      {command::Fenced<command::SetOverrides>{Fence(9), {topic_id(1), {}}},
+       CatalogBytes()(1, 27)(8, 9).id(1)(4, 0)},
+      {command::Fenced<command::SetSettings>{Fence(9), {{4, ""}, {}}},
+       CatalogBytes()(1, 28)(8, 9)(1, 4)("")(4, 0)},
+      {command::ForgetTopics{{topic_id(1)}}, CatalogBytes()(1, 29)(4, 1).id(1)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   check_formats(commands);
 }

@@ -106,7 +106,7 @@ TEST_P(FailoverOfOutsiders, a_node_with_the_data_of_another_cluster_is_rejected)
 }
 
 // Its ACLs are those of the other cluster, whatever its catalog index is.
-TEST_P(FailoverOfOutsiders, a_node_with_the_data_of_another_cluster_gets_no_authorization_lease) {
+TEST_P(FailoverOfOutsiders, a_node_with_the_data_of_another_cluster_gets_no_catalog_lease) {
   const Host& rejected = start_with_foreign_data([](const Host&, shard::ShardOptions& options) {
     options.broker.listener_rules = {{}, {.requires_authentication = true}};
   });

@@ -1,4 +1,4 @@
-test_sources = files('away_test.cpp', 'catching_up_test.cpp', 'checkpoint_format_test.cpp', 'commit_test.cpp',
+test_sources = files('away_test.cpp', 'catalog_guard_test.cpp', 'catching_up_test.cpp', 'checkpoint_format_test.cpp', 'commit_test.cpp',
                      'compaction_test.cpp', 'dedup_test.cpp', 'deferral_test.cpp', 'durable_mark_test.cpp', 'file_saver_test.cpp',
                      'forced_reconfiguration_test.cpp', 'frame_ring_test.cpp', 'frame_timing_test.cpp', 'raft_group_clock_test.cpp', 'full_disk_test.cpp', 'raft_group_test.cpp', 'feature_level_test.cpp', 'lost_log_test.cpp',
                      'long_entries_test.cpp', 'membership_test.cpp', 'mirroring_test.cpp', 'missing_files_test.cpp', 'nodes_test.cpp', 'old_copy_test.cpp', 'partition_set_test.cpp',

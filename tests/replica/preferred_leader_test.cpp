@@ -65,11 +65,11 @@ TEST(CatalogOfALeader, is_current_before_it_serves_anybody) {
   const std::uint32_t first = world.leader()->number;
   ClusterNode& old = world.node(first % 3 + 1);
   ClusterNode& current = world.node(old.number % 3 + 1);
-  old.group->set_catalog_current(false);
+  old.group->set_catalog_state({.current = false});
   world.node(first).crash();
   EXPECT_EQ(world.wait_for_leader(), &current) << "the one that knows the topics is elected first";
   world.boot(first);
-  world.node(first).group->set_catalog_current(false);
+  world.node(first).group->set_catalog_state({.current = false});
   ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
   current.crash();
   world.run_for(5 * kSecond);
@@ -78,7 +78,7 @@ TEST(CatalogOfALeader, is_current_before_it_serves_anybody) {
       world.nodes, [](const auto& node) { return node->running() && node->group->core().is_leader(); });
   ASSERT_NE(elected, world.nodes.end())
       << "when there is nobody else it may wait for its catalog as the leader";
-  (*elected)->group->set_catalog_current(true);
+  (*elected)->group->set_catalog_state({});
   EXPECT_EQ(world.leader(), elected->get());
 }
 

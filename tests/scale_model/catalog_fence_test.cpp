@@ -234,7 +234,7 @@ TEST(CatalogFenceModel, a_raft_group_leads_again_after_the_catalog_is_lowered) {
   expect_no_violation(Fence{.scenario = Fence::Scenario::forced}, 67'857);
 }
 
-// The new history reuses indexes, so a fence of the old one can confirm a change that no replica has seen.
+// If the new history reused numbers, a fence of the old one could confirm a change that no replica has seen.
 TEST(CatalogFenceModel, a_change_after_a_forced_reconfiguration_holds_only_if_fences_name_their_history) {
   using enum Fence::Scenario;
   EXPECT_EQ(Search(Fence{.scenario = change_after_forced}).violation(), Fence::kOldCatalog);

@@ -44,6 +44,7 @@ const char* kind_name(logfmt::EntryKind kind) {
     case logfmt::EntryKind::transactional_id: return "transactional_id";
     case logfmt::EntryKind::split: return "split";
     case logfmt::EntryKind::mirror_mark: return "mirror_mark";
+    case logfmt::EntryKind::catalog_fence: return "catalog_fence";
   }
   return "unknown";
 }

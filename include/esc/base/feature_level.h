@@ -15,7 +15,8 @@ namespace esc {
 using FeatureLevel = Strong<struct FeatureLevelTag, std::uint16_t>;
 
 inline constexpr FeatureLevel kFeatureLevelFirst{1};  // release 0.1.0, which predates feature levels
-inline constexpr FeatureLevel kFeatureLevelMax{4};    // highest level that this release supports
+inline constexpr FeatureLevel kFeatureLevelMax{5};    // highest level that this release supports
+inline constexpr FeatureLevel kLevelOfFences{5};      // docs/decisions/0072-catalog-fences.md
 
 // A one-line description of a feature for operators, and the feature level that enables it.
 struct FeatureLevelChange {
@@ -63,6 +64,9 @@ inline constexpr std::array kFeatureLevelChanges = {
     FeatureLevelChange{FeatureLevel(4),
                        "the replicas of a Raft group can move between nodes (esctl cluster move)"},
     FeatureLevelChange{FeatureLevel(4), "the cluster can mirror another cluster (esctl mirror)"},
+    FeatureLevelChange{kLevelOfFences,
+                       "a topic deletion or a change of topic settings is acknowledged only when no leader "
+                       "can use the previous state"},
 };
 
 }  // namespace esc

@@ -87,6 +87,7 @@ class Broker final : public replica::RaftGroupObserver {
   // --- replica::RaftGroupObserver, implemented in raft_callbacks.cpp ---------------------------------
   [[nodiscard]] replica::ReplicatedState replicated_state(RaftGroupId group) override;
   void on_partition(RaftGroupId group, replica::Partition& partition) override;
+  void on_catalog_fence() override;
   void on_leading(RaftGroupId group, Term term) override;
   void on_leader_changed(RaftGroupId group, NodeId leader, Term term) override;
   void on_service(RaftGroupId group, NodeId from, peer::Service service, ByteView payload) override;

@@ -56,10 +56,11 @@ class CoreContext {
   [[nodiscard]] const ClusterView& cluster() const { return cluster_; }
   // Returns the highest replication factor that a new topic can get.
   [[nodiscard]] std::size_t replication_factor() const;
-  // Records whether this core's copy of the catalog (the cluster metadata) has caught up, and notifies the
-  // core's Raft groups.
+  // These four update the replica::CatalogState of the core's Raft groups.
   void set_catalog_current(bool current);
-
+  void set_catalog_fence(Fence fence);
+  void set_lease_until(Nanos until);
+  void set_node_states(const std::vector<replica::CatalogState::Node>& nodes);
   // Returns true if audit entries are written to kAuditTopic. Only then is that topic protected from clients.
   // Otherwise a topic with that name is an ordinary topic.
   [[nodiscard]] bool has_audit_topic() const {
@@ -70,12 +71,11 @@ class CoreContext {
   [[nodiscard]] bool is_secured() const;
   // Returns true if this core may rely on its copy of the users and ACLs. If is_secured() is true, the node
   // needs an unexpired lease for this. A lease is a time-limited confirmation that the copy is up to date
-  // (include/esc/controller/authorization_lease.h).
+  // (include/esc/controller/catalog_lease.h).
   [[nodiscard]] bool knows_authorization() const {
-    return !is_secured() || env_.clock.since_boot() < authorization_known_until_;
+    return !is_secured() || env_.clock.since_boot() < lease_until();
   }
-  void set_authorization_known_until(Nanos until) { authorization_known_until_ = until; }
-  [[nodiscard]] Nanos authorization_known_until() const { return authorization_known_until_; }
+  [[nodiscard]] Nanos lease_until() const { return catalog_state_.lease_until; }
 
   [[nodiscard]] bool is_controller_core() const { return router_.self() == kControllerCore; }
   // Returns the Raft groups of this core, sorted by id.
@@ -96,6 +96,9 @@ class CoreContext {
   void begin_shutdown() { shutdown_at_ = env_.clock.now(); }
 
  private:
+  void inform(replica::RaftGroup& group) const;
+  void inform_groups();
+
   io::Env env_;
   obs::LogSource log_;
   obs::LogLimiter client_limiter_;
@@ -111,7 +114,7 @@ class CoreContext {
   ClusterView cluster_;
   std::vector<replica::RaftGroup*> local_groups_;
   const bool knows_clients_;  // True if a listener requires authentication or accepts client certificates.
-  Nanos authorization_known_until_ = 0;
+  replica::CatalogState catalog_state_{.fence = Fence(0), .lease_until = 0};
   Nanos idle_spin_ = 0;
   const Nanos started_at_;
   Nanos shutdown_at_ = 0;  // 0 until shutdown begins

@@ -34,6 +34,7 @@ struct BrokerMetrics {
   obs::Counter& node_link_messages;
   obs::Gauge& node_links;
   obs::Gauge& node_reports;
+  obs::Gauge& cleanup_paused;
   obs::Gauge& load_percent;
   const obs::Gauge& datagram_open_links;  // updated by this core's peer links
   obs::Gauge& connections;

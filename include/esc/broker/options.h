@@ -45,7 +45,7 @@ enum class InjectedBug : std::uint8_t {
   fetch_parts_overlap,       // overlaps the records of two partitions in a Fetch buffer
   session_misses_change,     // does not notify a fetch session of changes to its first partition
   own_clock_decides,         // checks timestamps against the local clock alone
-  lease_from_response,       // starts the authorization lease at the response, not at the request
+  lease_from_response,       // starts the catalog lease at the response, not at the request
   old_acls_stay,             // keeps using a principal's ACLs after they change
   parked_fetch_unchecked,    // does not authorize a Fetch again after it has waited
   allow_before_deny,         // gives ALLOW precedence over DENY
@@ -57,7 +57,8 @@ enum class InjectedBug : std::uint8_t {
   catalog_command_skipped,   // omits some commands when it sends its catalog to another node
   newer_catalog_ignored,     // keeps serving its catalog although other nodes report a newer one
   older_catalog_loaded,      // takes the catalog of a local replica that is still catching up
-  lease_before_catalog,      // starts the authorization lease before it has the catalog that the lease names
+  lease_before_catalog,      // starts the catalog lease before it has the catalog that the lease names
+  catalog_not_relayed,       // offers its catalog to other nodes only after a Raft group has moved
   // A coordinator that has just lost leadership mistakes the new leader's Raft entries for its own.
   deposed_coordinator_responds,
   staged_offsets_stable  // returns a committed offset that an open transaction may change

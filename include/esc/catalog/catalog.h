@@ -74,6 +74,16 @@ class Catalog {
   [[nodiscard]] const Topic* find(std::string_view name) const;
   [[nodiscard]] const Topic* find(const TopicId& id) const;
   [[nodiscard]] const std::map<std::string, Topic, std::less<>>& topics() const { return topics_; }
+  // Returns the Raft groups that may have partitions of the topic, in ascending order. During a split, these
+  // include both the parent and the child.
+  [[nodiscard]] std::vector<RaftGroupId> groups_of(const Topic& topic) const;
+  // Returns the fence of the last command::Fenced, or 0.
+  [[nodiscard]] Fence fence() const { return fence_; }
+  [[nodiscard]] const std::map<std::string, DeletedTopic, std::less<>>& deleted_topics() const {
+    return deleted_;
+  }
+  [[nodiscard]] const DeletedTopic* find_deleted(std::string_view name) const;
+  [[nodiscard]] const DeletedTopic* find_deleted(const TopicId& id) const;
   // Returns the node list. It is empty while the cluster still uses the nodes of the configuration file.
   [[nodiscard]] const NodeList& nodes() const { return nodes_; }
   // Returns the nodes whose replicas must move away before their decommission can go on, sorted by id.
@@ -152,9 +162,13 @@ class Catalog {
   CatalogChange apply_change(const command::Promote& command);
   CatalogChange apply_change(command::UpdateCopy command);
   CatalogChange apply_change(const command::CopyAccess& command);
+  template <class Command>
+  CatalogChange apply_change(command::Fenced<Command> fenced);
+  CatalogChange apply_change(const command::ForgetTopics& command);
   // Returns the origins of the topics that mirrors have created.
   [[nodiscard]] std::vector<std::pair<TopicId, TopicSource>> topic_sources() const;
   void load_level_4(ByteReader& reader);
+  void add(DeletedTopic deleted);
   // Returns the topic, or null if it was deleted.
   [[nodiscard]] Topic* known(const TopicId& id);
   void add(Topic topic);
@@ -164,6 +178,9 @@ class Catalog {
 
   std::map<std::string, Topic, std::less<>> topics_;
   std::map<TopicId, std::string> names_;
+  Fence fence_;
+  std::map<std::string, DeletedTopic, std::less<>> deleted_;
+  std::map<TopicId, std::string> deleted_names_;
   NodeList nodes_;
   std::vector<NodeId> draining_;
   std::map<SettingsOwner, Settings> settings_;

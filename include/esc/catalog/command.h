@@ -14,6 +14,7 @@
 
 #include "esc/auth/acl.h"
 #include "esc/auth/credential.h"
+#include "esc/base/fence.h"
 #include "esc/base/ids.h"
 #include "esc/base/node_record.h"
 #include "esc/base/placement.h"
@@ -40,6 +41,16 @@ struct Topic {
   static void describe(auto& fields, auto& self) {
     fields(self.id, self.name, self.partitions, self.overrides);
   }
+};
+
+// A topic whose deletion some Raft group has yet to confirm (docs/decisions/0072-catalog-fences.md).
+struct DeletedTopic {
+  TopicId id{};
+  std::string name{};
+  Fence fence{};                      // of the deletion
+  std::vector<RaftGroupId> groups{};  // see Catalog::groups_of()
+
+  static void describe(auto& fields, auto& self) { fields(self.id, self.name, self.fence, self.groups); }
 };
 
 // Identifies the node or consumer group to which dynamic settings belong.
@@ -355,6 +366,21 @@ struct CopyAccess {
   static void describe(auto& fields, auto& self) { fields(self.mirror, self.removed, self.added); }
 };
 
+// Applies the command and raises the catalog's fence. A fenced deletion leaves a DeletedTopic. This and the
+// following command require feature level 5.
+template <class Command>
+struct Fenced {
+  Fence fence;
+  Command command;
+  static void describe(auto& fields, auto& self) { fields(self.fence, self.command); }
+};
+
+// Removes DeletedTopic records.
+struct ForgetTopics {
+  std::vector<TopicId> topics;
+  static void describe(auto& fields, auto& self) { fields(self.topics); }
+};
+
 }  // namespace command
 
 // The first byte of an encoded command is the 1-based position of its type in this list. New commands must
@@ -366,7 +392,9 @@ using CatalogCommand =
                  command::SetQuota, command::SetUserOfLevel4, command::SetLogouts, command::BeginMove,
                  command::SettleMembers, command::BeginSplit, command::FinishSplit, command::SetDraining,
                  command::SetMirror, command::DeleteMirror, command::CreateCopy, command::Promote,
-                 command::UpdateCopy, command::CopyAccess>;
+                 command::UpdateCopy, command::CopyAccess, command::Fenced<command::DeleteTopic>,
+                 command::Fenced<command::SetOverrides>, command::Fenced<command::SetSettings>,
+                 command::ForgetTopics>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "esc/base/bytes.h"
+#include "esc/base/fence.h"
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
 
@@ -26,6 +27,7 @@ struct ReportedReplica {
   CoreId core{};
   std::uint64_t incarnation = 0;
   std::uint64_t bytes = 0;  // the stored records of its partitions
+  Fence fence{};  // committed in its Raft log; describe() omits it, and the report ends with all fences
   bool operator==(const ReportedReplica&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.group, self.core, self.incarnation, self.bytes);
@@ -65,11 +67,15 @@ struct NodeReport {
   std::vector<std::uint8_t> load_percent{};  // indexed by core
   std::vector<ReportedReplica> replicas{};
   std::vector<LedGroup> led{};
-  // The catalog that the sender offers to other nodes. Both are 0 while that catalog is out of date, and
-  // while no Raft group has been moved.
+  // The catalog that the sender offers to other nodes. Both are 0 while that catalog is out of date. Below
+  // feature level 5, they are also 0 while no Raft group has been moved.
   Index catalog_index{};
   Term catalog_term{};           // see FeedStatus::term
   std::uint8_t file_factor = 0;  // the replication factor in the sender's configuration file, or 0
+  // describe() omits the next two fields, which release 0.4.0 does not send.
+  LeaseState lease = LeaseState::changing;
+  Fence catalog_fence{};  // of the catalog that the sender offers
+
   bool operator==(const NodeReport&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.wall_ms, self.data_disk, self.wal_disk, self.load_percent, self.replicas, self.led,

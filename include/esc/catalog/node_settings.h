@@ -47,6 +47,11 @@ inline constexpr std::string_view kCutOffKey = "kafka.cut_off";
 [[nodiscard]] constexpr bool is_about_access(std::string_view key) {
   return key == kAuthorizationKey || key == kCutOffKey;
 }
+// Returns true if a dynamic node setting is the default of a topic setting.
+[[nodiscard]] bool is_topic_default(std::string_view key);
+// Returns true if a topic setting, or a topic default, decides which records retention or compaction keep.
+[[nodiscard]] bool is_about_cleanup(std::string_view key);
+
 // Fails if `value` would make kafka.authorization less strict than the configuration file does. All other
 // settings pass this check.
 [[nodiscard]] Status check_against_file(const NodeOptions& of_file, std::string_view name,

@@ -29,8 +29,8 @@ class Controller final : public catalog::Feed {
   void submit(AdminBatch& batch);
   void submit(NodeChangeRequest& request);
   void submit(FeatureLevelRequest& request);
-  // Completes a batch after AdminBatch::forward. If this node has revoked a permission for the batch, the
-  // completion waits until the revocation is in effect.
+  // Completes a batch after AdminBatch::forward. The completion waits until the changes that this node has
+  // applied for the batch are in effect.
   void complete(AdminBatch& batch);
 
   // Handles a service message to Raft group 0 (esc/peer/services.h), and ignores unknown kinds.

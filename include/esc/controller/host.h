@@ -37,6 +37,8 @@ struct Host {
   // Returns true if this node has seen a leader of the Raft group since it started.
   std::function<bool(RaftGroupId)> had_leader;
   std::function<catalog::ClusterReports()> reports;
+  // Returns the highest fence that any node reports for each Raft group, indexed by its id.
+  std::function<const std::vector<Fence>&()> fences;
   // Calls `then` with true if the local replica of one of the Raft groups may still count the node as a
   // member.
   std::function<void(NodeId, std::vector<RaftGroupId>, std::function<void(bool)> then)> find_member;

@@ -14,6 +14,8 @@ enum class InjectedBug : std::uint8_t {
   half_a_change,          // loses some of the ACLs that one request creates
   node_removed_early,     // removes a node from the list while moved Raft groups still have it
   lease_unconfirmed,      // lets any node grant a lease, not only the confirmed leader
+  fence_not_awaited,      // acknowledges a change before the affected Raft groups have confirmed it
+  name_reused_early,      // creates a topic before the deletion of its predecessor is confirmed
 };
 
 }  // namespace esc::controller

@@ -81,6 +81,14 @@ struct AdminBatch : Operation, ListNode<AdminBatch> {
   // The time (io::Clock::since_boot()) at which the batch revoked a permission, or 0 if it revoked none. The
   // response waits until the revocation is in effect on all nodes.
   Nanos revoked_at = 0;
+  // Unless this is 0, the response waits until the affected Raft groups have confirmed this fence of the
+  // catalog.
+  Fence fence;
+  std::size_t confirmed = 0;  // the number of admin requests that no longer wait for it
+  Nanos fence_deadline = 0;   // 0 until the batch first waits for Raft groups
+  TopicId predecessor{};      // the deleted topic for which the creation at `cursor` waits
+
+  [[nodiscard]] bool delays_response() const { return revoked_at != 0 || fence != Fence(0); }
 };
 
 // Adds or decommissions a node.

@@ -43,15 +43,17 @@ enum class EntryKind : std::uint8_t {
   transactional_id = 14,  // a transaction coordinator command
   split = 15,             // passes partitions to a new Raft group
   mirror_mark = 16,       // replaces the mirror state of a partition
+  catalog_fence = 17,     // the fence (u64) that the catalog of a replica's node needs in order to serve
 };
-inline constexpr std::uint8_t kEntryKindMax = 16;
+inline constexpr std::uint8_t kEntryKindMax = 17;
 
 // Returns the feature level that introduced `kind`, or a level above kFeatureLevelMax for an unknown kind.
 [[nodiscard]] constexpr FeatureLevel since(EntryKind kind) {
   if (kind <= EntryKind::sequence) return kFeatureLevelFirst;
   if (kind == EntryKind::level) return FeatureLevel(2);
   if (kind <= EntryKind::transactional_id) return FeatureLevel(3);
-  return kind <= EntryKind::mirror_mark ? FeatureLevel(4) : kFeatureLevelMax.next();
+  if (kind <= EntryKind::mirror_mark) return FeatureLevel(4);
+  return kind == EntryKind::catalog_fence ? kLevelOfFences : kFeatureLevelMax.next();
 }
 
 // This bit of EntryHeader::flags means that the body has a block of event ids after the record batch. An

@@ -70,6 +70,11 @@ enum class InjectedBug : std::uint8_t {
   missing_partitions_unnoticed,  // creates a child with data although the parent has deleted some of it
   promotion_without_gap,         // skips no offsets when it promotes a copy
   delete_delay_ignored,          // applies the source's log start offset to a copy at once
+  leads_below_fence,         // serves although its node's catalog has not reached the fence of its Raft log
+  fence_not_in_checkpoint,   // saves no fence in checkpoints
+  retention_without_lease,   // applies retention without a catalog lease
+  compaction_without_lease,  // compacts without a catalog lease
+  leads_without_lease,       // keeps the leadership although only other voters have a catalog lease
 };
 
 }  // namespace esc::replica

@@ -27,6 +27,7 @@
 #include "esc/peer/links.h"
 #include "esc/raft/core.h"
 #include "esc/replica/appended.h"
+#include "esc/replica/catalog_state.h"
 #include "esc/replica/child_replica.h"
 #include "esc/replica/commit_waiter.h"
 #include "esc/replica/frame_ring.h"
@@ -193,10 +194,16 @@ class RaftGroup final {
   // Returns the highest feature level that `node` advertised on its last connection, or 0 if it has not
   // connected since startup.
   [[nodiscard]] FeatureLevel level_max(NodeId node) const;
-  // Sets whether this node's catalog (the cluster metadata) is up to date. The default is true. While it is
-  // false, the node cannot serve clients as a leader, so it lets other nodes win elections first and offers
-  // them its leadership.
-  void set_catalog_current(bool current);
+  // While this node's catalog (the cluster metadata) is out of date or below catalog_fence(), the node cannot
+  // serve clients as a leader. It then lets other nodes win elections first, and offers them its leadership.
+  // Retention and compaction need the lease (docs/decisions/0072-catalog-fences.md).
+  void set_catalog_state(const CatalogState& state);
+  // Returns the fence of the last committed `catalog_fence` entry, or 0.
+  [[nodiscard]] Fence catalog_fence() const;
+  [[nodiscard]] bool reached_catalog_fence() const;
+  // Appends the node's fence if the Raft log needs it, and then returns true. Call it only while the Raft
+  // group has committed everything that the catalog requires.
+  bool propose_catalog_fence();
   // Returns the start number of `node`. Each replica increments this durable counter at startup and
   // periodically afterward, so a lower number reveals that its data was replaced by an older copy
   // (docs/formats/starts.md). For this node, the result is the highest number that may have reached the disk.

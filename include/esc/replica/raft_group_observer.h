@@ -25,6 +25,8 @@ class RaftGroupObserver {
   [[nodiscard]] virtual ReplicatedState replicated_state(RaftGroupId) { return {}; }
   // Called when a partition is created, recovered or deleted.
   virtual void on_partition(RaftGroupId group, Partition& partition) = 0;
+  // Reports that RaftGroup::catalog_fence() may have changed.
+  virtual void on_catalog_fence() {}
   // Called when this node is the leader and has applied the no-op of its term, so it may assign offsets.
   virtual void on_leading(RaftGroupId group, Term term) = 0;
   // Called when the known leader changes. `leader` is 0 if none is known. If it is this node, the node must

@@ -255,6 +255,9 @@ struct CompactOp {
   // Called with the number of bytes processed after each slice (a bounded step of the compaction). The
   // compaction then pauses until continue_compaction(), which lets the caller throttle it.
   void (*slice)(CompactOp&, std::uint64_t bytes) = nullptr;
+  // If this is set and returns false just before the segments are replaced, the compaction ends with
+  // Errc::closed.
+  bool (*still_wanted)(CompactOp&) = nullptr;
   Done done = nullptr;
   void* context = nullptr;
   CompactionResult result;

@@ -4,7 +4,7 @@
 
 #include "../core/waiting_calls.h"
 #include "esc/controller/admin_codec.h"
-#include "esc/controller/authorization_lease.h"
+#include "esc/controller/catalog_lease.h"
 #include "esc/peer/services.h"
 
 namespace esc::broker {
@@ -23,14 +23,14 @@ Nanos response_timeout(const AdminCall& call) {
 }
 
 // Returns how long to wait for a deposed leader. It no longer receives progress reports, so it responds to a
-// user change only after all authorization leases have expired.
+// user change only after all catalog leases have expired.
 Nanos final_response_timeout(const AdminCall& call) {
   const bool of_users =
       std::ranges::any_of(call.admin_requests, [](const catalog::CatalogRequest& admin_request) {
         return std::holds_alternative<catalog::ChangeUser>(admin_request.asked) ||
                std::holds_alternative<catalog::RemoveUser>(admin_request.asked);
       });
-  return AdminRelay::kFinalResponseTimeout + (of_users ? controller::AuthorizationLease::kOver : 0);
+  return AdminRelay::kFinalResponseTimeout + (of_users ? controller::CatalogLease::kOver : 0);
 }
 
 void settle(catalog::CatalogRequest& admin_request, wire::ErrorCode code, std::string message) {
@@ -81,9 +81,9 @@ std::uint32_t AdminRelay::do_work(const View& view) {
   return poll_waiting_calls(waiting_, [&](AdminCall& call) { return advance(call, view); });
 }
 
-bool AdminRelay::has_revocation() {
+bool AdminRelay::has_delayed_response() {
   bool found = false;
-  waiting_.for_each([&found](const AdminCall& call) { found = found || call.revoked_at != 0; });
+  waiting_.for_each([&found](const AdminCall& call) { found = found || call.delays_response(); });
   return found;
 }
 

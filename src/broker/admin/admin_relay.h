@@ -52,8 +52,8 @@ class AdminRelay {
   // not forwarded.
   void take(AdminCall& call, Nanos now);
   std::uint32_t do_work(const View& view);
-  // Returns true if this node has applied a revocation for one of the calls.
-  [[nodiscard]] bool has_revocation();
+  // Returns true if this node has applied a change for one of the calls, whose response must wait.
+  [[nodiscard]] bool has_delayed_response();
 
  private:
   // Returns true if the relay has finished with the call.

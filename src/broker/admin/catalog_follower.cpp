@@ -21,7 +21,20 @@ std::uint32_t CatalogFollower::do_work(Nanos now) {
   // The level goes first. A command may need it, and a core with a current catalog trusts its level.
   if (status_.level > sent_level_) send_level();
   if (ready()) watch_age(now);
-  return send_updates();
+  const std::uint32_t updates = send_updates();
+  if (context_.cluster().catalog().fence() != sent_fence_) send_fence();
+  return updates;
+}
+
+// A core responds after it has applied the updates that were sent before.
+void CatalogFollower::send_fence() {
+  sent_fence_ = context_.cluster().catalog().fence();
+  ask_every_core(
+      context_.router(), [](CoreContext&) {},
+      [this, fence = sent_fence_](const auto&) {
+        notify_every_core(context_.router(),
+                          [fence](CoreContext& target) { target.set_catalog_fence(fence); });
+      });
 }
 
 void CatalogFollower::send_level() {

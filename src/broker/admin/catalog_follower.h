@@ -40,6 +40,7 @@ class CatalogFollower {
 
  private:
   void send_level();
+  void send_fence();
   std::uint32_t send_updates();
   void watch_age(Nanos now);
   void warn_if_nodes_differ();
@@ -52,6 +53,7 @@ class CatalogFollower {
   std::optional<Nanos> started_at_;
   std::optional<Index> sent_;
   std::optional<Index> applied_;
+  Fence sent_fence_;
   FeatureLevel sent_level_;
   FeatureLevel level_;
 };

@@ -18,7 +18,7 @@ bool CatalogSource::uses_local() const {
   return local_ != nullptr && (local_->committed().applied() >= layout_.index || local_->status().caught_up);
 }
 
-// In a cluster without moved Raft groups, the local replica is the only source.
+// Below feature level 5, in a cluster without moved Raft groups, the local replica is the only source.
 bool CatalogSource::needs_controller(Nanos now) const {
   if (local_ == nullptr) return true;
   const catalog::Catalog& own = context_.cluster().catalog();

@@ -18,7 +18,7 @@ ControllerClient::ControllerClient(CoreContext& context, ServiceRouter& services
     : context_(context),
       services_(services),
       follower_(follower),
-      authorization_(context, services.rpc()),
+      lease_(context, services.rpc()),
       addresses_(context.options().own_record()),
       relay_(services.rpc(), {.links_to = [&services](NodeId node) { return services.links_to(node); },
                               .sure =
@@ -76,7 +76,7 @@ void ControllerClient::request_levels(FeatureLevelCall& call) {
 
 std::uint32_t ControllerClient::do_work(Nanos now) {
   const NodeId leader = follower_.leader() == context_.options().node ? NodeId(0) : follower_.leader();
-  if (follower_.started()) authorization_.do_work(follower_.sent(), follower_.leader());
+  if (follower_.started()) lease_.do_work(follower_.sent(), follower_.leader());
   if (leader != NodeId(0)) {
     if (follower_.started() && services_.linked(leader)) report_address(now, leader);
     report_progress(leader);

@@ -11,8 +11,8 @@
 #include "address_reporter.h"
 #include "admin_call.h"
 #include "admin_relay.h"
-#include "authorization_watch.h"
 #include "catalog_follower.h"
+#include "lease_renewer.h"
 
 namespace esc::controller {
 class Controller;
@@ -27,7 +27,7 @@ class ControllerClient {
   // `local` is null while the node has no replica of Raft group 0.
   void set_controller(controller::Controller* local) { local_ = local; }
   // Returns true if a forwarded call must return to the local controller.
-  [[nodiscard]] bool needs_controller() { return relay_.has_revocation(); }
+  [[nodiscard]] bool needs_controller() { return relay_.has_delayed_response(); }
 
   // Each of these replies to the call when the operation is complete.
   void change_catalog(AdminCall& call);
@@ -48,7 +48,7 @@ class ControllerClient {
   ServiceRouter& services_;
   const CatalogFollower& follower_;
   controller::Controller* local_ = nullptr;
-  AuthorizationWatch authorization_;
+  LeaseRenewer lease_;
   AddressReporter addresses_;
   AdminRelay relay_;
   NodeId reported_to_;  // the leader to which this node reported the index `reported_`

@@ -55,6 +55,7 @@ controller::Host controller_host(CoreContext& context, ServiceRouter& services,
           .level_max = [&services](NodeId node) { return services.level_max(node); },
           .had_leader = [&router](RaftGroupId id) { return router.group_table().had_leader(id); },
           .reports = [&reports] { return reports.cluster_reports(); },
+          .fences = [&reports]() -> const std::vector<Fence>& { return reports.fences(); },
           .find_member = std::bind_front(&find_member, std::ref(router)),
           .count_rejection =
               [&context](catalog::Limit limit, const std::string& subject) {

@@ -34,6 +34,7 @@ std::uint32_t Reconciler::do_work() {
     }
     if (term == Term(0)) continue;
     if (state.done != version_) work += advance(*group, state);
+    if (state.done == version_ && group->propose_catalog_fence()) ++work;
     if (split != nullptr && split->parent == group->id() && state.done == version_)
       work += group->propose_split(split->child, split->partitions) ? 1 : 0;
   }

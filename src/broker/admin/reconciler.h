@@ -14,6 +14,8 @@
 // one in the view. The parent proposes a split only when it matches the view, so that no partition is
 // missing.
 //
+// A Raft group that matches the view also gets the catalog's fence (docs/decisions/0072-catalog-fences.md).
+//
 // Threading: the broker's core.
 #pragma once
 

@@ -235,7 +235,7 @@ void name_topic(const ClusterView& cluster, const wire::Uuid& id, FetchedTopic& 
 void OffsetFetchCall::read(const coord::StoredGroup* stored, const ClusterView& cluster) {
   if (all && stored != nullptr) {
     for (const auto& [topic, offsets] : stored->topics) {
-      if (ids && !is_current(cluster, topic, offsets)) continue;
+      if (!is_current(cluster, offsets)) continue;
       FetchedTopic& found = topics.emplace_back();
       found.name = topic;
       found.id = offsets.topic_id;
@@ -245,7 +245,7 @@ void OffsetFetchCall::read(const coord::StoredGroup* stored, const ClusterView& 
   for (FetchedTopic& topic : topics) {
     if (stored == nullptr || topic.code != wire::ErrorCode::none) continue;
     const auto known = stored->topics.find(topic.name);
-    if (known == stored->topics.end() || !is_current(cluster, topic.name, known->second)) continue;
+    if (known == stored->topics.end() || !is_current(cluster, known->second)) continue;
     for (FetchedOffset& wanted : topic.partitions) {
       const auto offset = known->second.partitions.find(wanted.partition);
       if (offset != known->second.partitions.end()) wanted.committed = offset->second;

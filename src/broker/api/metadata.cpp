@@ -154,6 +154,9 @@ void handle_metadata(Broker& broker, Request& request) {
         call->admin_requests.emplace_back(catalog::CreateTopic{.topic = std::string(*name)});
     if (const auto rejection = access.check_creation(*name); rejection != wire::ErrorCode::none)
       admin_request.reject(rejection, {});
+    else if (broker.context().cluster().catalog().find_deleted(*name) != nullptr)
+      admin_request.reject(wire::ErrorCode::leader_not_available,
+                           {});  // the client retries, and need not wait here
     call->automatic = true;
   }
   if (call->admin_requests.empty()) return respond_to_metadata(broker, request, *asked, nullptr);

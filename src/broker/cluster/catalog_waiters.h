@@ -1,7 +1,7 @@
 // Delays requests while this node's catalog (the replicated topics, users and ACLs) is out of date.
 //
 // Requests about topics wait because a stale node would report existing topics as unknown (catalog_age.h).
-// All requests of a client wait if its user or ACLs may be stale (authorization_lease.h). The requests resume
+// All requests of a client wait if its user or ACLs may be stale (catalog_lease.h). The requests resume
 // in arrival order. After kTimeout the node closes the connection, so that the client tries another broker.
 //
 // Lookups such as Metadata are forwarded to the leader of Raft group 0, or to the other nodes in turn if no

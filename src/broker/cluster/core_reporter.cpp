@@ -6,7 +6,6 @@
 
 #include "esc/broker/process_inspector.h"
 #include "esc/peer/node_links.h"
-#include "report_exchange.h"
 
 namespace esc::broker {
 namespace {
@@ -52,18 +51,22 @@ void CoreReporter::do_work(Nanos now) {
   const bool changed = led != led_ || context_.local_groups().size() != replicas_;
   led_ = std::move(led);
   replicas_ = context_.local_groups().size();
-  if (changed || due) pass_on(changed);
+  using Urgency = CoreReportCall::Urgency;
+  const bool fenced = std::exchange(fence_changed_, false);
+  if (changed || fenced || due)
+    pass_on(changed ? Urgency::all_nodes : fenced ? Urgency::controller : Urgency::none);
 }
 
-void CoreReporter::pass_on(bool changed) {
+void CoreReporter::pass_on(CoreReportCall::Urgency urgency) {
   auto call = std::make_unique<CoreReportCall>();
-  call->changed = changed;
+  call->urgency = urgency;
   call->report = {.load_percent = load_percent_, .replicas = {}, .led = led_};
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     call->report.replicas.push_back({.group = group->id(),
                                      .core = context_.router().self(),
                                      .incarnation = group->incarnation().value(),
-                                     .bytes = stored_[group->id()].bytes()});
+                                     .bytes = stored_[group->id()].bytes(),
+                                     .fence = group->catalog_fence()});
   }
   context_.router().call<&ReportExchange::on_core_report, &ignore_reply>(kControllerCore, std::move(call));
 }

@@ -1,5 +1,6 @@
 // Describes one core and its replicas for the node report. It passes this part of the report to the
-// ReportExchange once a second, and whenever a replica opens or the state of a leader changes.
+// ReportExchange once a second, and whenever a replica opens, its fence changes or the state of a leader
+// changes.
 //
 // Threading: one core. Memory: a heap object per call. A single node makes no calls and allocates nothing.
 #pragma once
@@ -11,6 +12,7 @@
 #include "esc/broker/core_context.h"
 #include "esc/catalog/node_report.h"
 #include "replica_watch.h"
+#include "report_exchange.h"
 
 namespace esc::broker {
 
@@ -36,11 +38,15 @@ class CoreReporter {
 
   // Makes the next do_work() look for changes.
   void hurry() { next_look_ = 0; }
+  void fence_changed() {
+    fence_changed_ = true;
+    hurry();
+  }
   void do_work(Nanos now);
 
  private:
   void measure_load(Nanos now);
-  void pass_on(bool changed);
+  void pass_on(CoreReportCall::Urgency urgency);
   [[nodiscard]] catalog::LedGroup describe_led(const replica::RaftGroup& group) const;
 
   CoreContext& context_;
@@ -48,6 +54,7 @@ class CoreReporter {
   std::map<RaftGroupId, StoredBytes> stored_;
   std::vector<catalog::LedGroup> led_;  // as last passed on
   std::size_t replicas_ = 0;            // likewise
+  bool fence_changed_ = false;
   Nanos next_look_ = 0;
   Nanos measured_at_ = 0;
   Nanos worked_ = 0;  // the CPU time without idle spinning, at `measured_at_`

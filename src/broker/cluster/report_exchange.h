@@ -1,5 +1,5 @@
 // Sends this node's report to every other node, keeps their reports, and tells every core which leaders they
-// name.
+// name and how current their catalogs are.
 //
 //   CoreReporter of each core -> ReportExchange --kServiceNodeReport--> ReportExchange -> RaftGroupTable
 //
@@ -11,6 +11,7 @@
 
 #include "../core/service_router.h"
 #include "esc/catalog/moves.h"
+#include "lease_watch.h"
 #include "node_reports.h"
 
 namespace esc::broker {
@@ -23,8 +24,11 @@ struct CoreReport {
 };
 
 struct CoreReportCall : Call, RouterOwned {
+  // The nodes that need a report now, because more than the measurements have changed.
+  enum class Urgency : std::uint8_t { none, controller, all_nodes };
+
   CoreReport report;
-  bool changed = false;  // more than the measurements have changed, so the other nodes need a report now
+  Urgency urgency = Urgency::none;
 };
 
 class ReportExchange {
@@ -42,10 +46,13 @@ class ReportExchange {
 
   [[nodiscard]] const NodeReports& reports() const { return reports_; }
   [[nodiscard]] catalog::ClusterReports cluster_reports() const;
+  // See controller::Host::fences.
+  [[nodiscard]] const std::vector<Fence>& fences() const { return fences_; }
 
  private:
   void publish_leaders();
-  void send_reports(Nanos now);
+  void publish_catalogs();
+  void send_reports();
   [[nodiscard]] catalog::NodeReport own_report() const;
 
   CoreContext& context_;
@@ -56,6 +63,10 @@ class ReportExchange {
   std::map<NodeId, LinkSet> informed_;
   std::uint32_t published_groups_ = 0;  // the size of the RaftGroupTable at the last publish_leaders()
   Term catalog_term_;
+  Fence catalog_fence_;  // at the last look
+  LeaseWatch lease_;
+  std::vector<Fence> fences_;
+  std::vector<replica::CatalogState::Node> node_states_;  // as last published
   Nanos next_look_ = 0;
   Nanos next_report_ = 0;
 };

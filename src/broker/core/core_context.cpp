@@ -4,6 +4,7 @@
 
 #include "esc/catalog/placement.h"
 #include "esc/catalog/replication_factor.h"
+#include "esc/controller/catalog_lease.h"
 #include "settings.h"
 
 namespace esc::broker {
@@ -48,7 +49,7 @@ void CoreContext::add_group(replica::RaftGroup& group) {
   router_.add_replica(group.id(), group);
   local_groups_.insert(std::ranges::upper_bound(local_groups_, group.id(), {}, &replica::RaftGroup::id),
                        &group);
-  if (group.id() != catalog::kCatalogGroup) group.set_catalog_current(cluster_.current());
+  inform(group);
 }
 
 void CoreContext::remove_group(RaftGroupId id) {
@@ -74,9 +75,36 @@ std::size_t CoreContext::replication_factor() const {
 
 void CoreContext::set_catalog_current(bool current) {
   cluster_.set_current(current);
-  for (replica::RaftGroup* const group : local_groups_) {  // Raft group 0 stores the catalog itself
-    if (group->id() != catalog::kCatalogGroup) group->set_catalog_current(current);
-  }
+  inform_groups();
+}
+
+void CoreContext::set_catalog_fence(Fence fence) {
+  catalog_state_.fence = fence;
+  inform_groups();
+}
+
+// The core has applied the catalog that the lease names, but the other cores may not have yet.
+void CoreContext::set_lease_until(Nanos until) {
+  catalog_state_.lease_until = until;
+  if (catalog_state_.fence == cluster_.catalog().fence())
+    catalog_state_.confirmed_at = until - controller::CatalogLease::kLasts;
+  inform_groups();
+}
+
+void CoreContext::set_node_states(const std::vector<replica::CatalogState::Node>& nodes) {
+  catalog_state_.nodes = nodes;
+  inform_groups();
+}
+
+void CoreContext::inform(replica::RaftGroup& group) const {
+  replica::CatalogState state = options_.nodes.size() > 1 ? catalog_state_ : replica::CatalogState();
+  state.current =
+      cluster_.current() || group.id() == catalog::kCatalogGroup;  // which stores the catalog itself
+  group.set_catalog_state(state);
+}
+
+void CoreContext::inform_groups() {
+  for (replica::RaftGroup* const group : local_groups_) inform(*group);
 }
 
 // A cluster below feature level 3 has no users or ACLs. If the configuration file enforces ACLs and the node

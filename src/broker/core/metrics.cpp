@@ -58,6 +58,9 @@ BrokerMetrics::BrokerMetrics(obs::Scope& scope)
       node_link_messages(scope.counter("esc_node_link_messages_total", "Messages sent on node links.")),
       node_links(scope.gauge("esc_node_links", "Node links that are up.")),
       node_reports(scope.gauge("esc_node_reports", "Other nodes from which this node has a current report.")),
+      cleanup_paused(
+          scope.gauge("esc_cleanup_paused",
+                      "1 while retention and compaction pause because the node cannot reach a controller.")),
       load_percent(scope.gauge("esc_core_load_percent",
                                "CPU time of the core in the last second, without idle spinning.")),
       datagram_open_links(peer::DatagramMetrics(scope).open),

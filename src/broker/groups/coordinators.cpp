@@ -77,10 +77,10 @@ Coordinators::Coordinators(CoreContext& context, peer::Rpc& rpc)
              [this](RaftGroupId) { return std::make_unique<GroupCoordinatorHost>(context_, topics_); }),
       forwarded_reads_(context, rpc, *this) {}
 
-bool is_current(const ClusterView& cluster, std::string_view topic, const coord::TopicOffsets& offsets) {
-  const TopicView* view = cluster.find(topic);
-  return view == nullptr || to_uuid(view->topic->id) == offsets.topic_id ||
-         cluster.catalog().applied().value() < offsets.known_at;
+bool is_current(const ClusterView& cluster, const coord::TopicOffsets& offsets) {
+  const catalog::Catalog& catalog = cluster.catalog();
+  return catalog.find(TopicId(offsets.topic_id.bytes)) != nullptr ||
+         catalog.applied().value() < offsets.known_at;
 }
 
 void submit_coordinator_call(CoreContext& context, std::string_view group,
@@ -161,14 +161,11 @@ std::uint32_t Coordinators::do_work(Nanos now) {
                                   [this](CoordinatorCall& call) { return call.may_finish(context_); });
 }
 
-// Deletes the offsets of deleted topics. An unknown topic may just be newer than this core's catalog, so it
-// counts as deleted only once the catalog has reached `known_at`.
+// Deletes the offsets of deleted topics.
 void Coordinators::forget_topics(coord::Coordinator& coordinator) const {
-  const catalog::Catalog& catalog = context_.cluster().catalog();
   for (const auto& [group, stored] : coordinator.state().groups()) {
     for (const auto& [name, offsets] : stored.topics) {
-      const bool known = catalog.find(TopicId(offsets.topic_id.bytes)) != nullptr;
-      if (!known && catalog.applied().value() >= offsets.known_at) coordinator.forget_topic(group, name);
+      if (!is_current(context_.cluster(), offsets)) coordinator.forget_topic(group, name);
     }
   }
 }

@@ -72,9 +72,9 @@ class KnownTopics final : public coord::Topics {
   ClusterView& cluster_;
 };
 
-// Returns false if the offsets belong to a deleted topic whose name has been reused.
-[[nodiscard]] bool is_current(const ClusterView& cluster, std::string_view topic,
-                              const coord::TopicOffsets& offsets);
+// Returns false if the offsets belong to a deleted topic. A topic may also just be newer than this core's
+// catalog, so it counts as deleted only once the catalog has reached `known_at`.
+[[nodiscard]] bool is_current(const ClusterView& cluster, const coord::TopicOffsets& offsets);
 
 // The consumer groups of one Raft group.
 class GroupCoordinatorHost final : public CoordinatorHost<coord::Coordinator>,

@@ -69,7 +69,8 @@ bool ForwardedReads::respond(const Confirmation& confirmation) {
 // A replica that the leader rejects may have another history, in which the index means nothing.
 bool ForwardedReads::advance(const Read& read, Nanos now) {
   CoordinatorCall& call = *read.call;
-  if (call.replica->leader() != NodeId(0) && call.replica->commit_index() >= read.response.index) {
+  if (call.replica->leader() != NodeId(0) && call.replica->commit_index() >= read.response.index &&
+      call.replica->reached_catalog_fence()) {
     call.answer.code = read.response.code;
     if (call.answer.code == wire::ErrorCode::none) call.read_offsets();
   } else if (now < read.deadline && !context_.shutting_down()) {

@@ -23,7 +23,7 @@ constexpr std::size_t kFirstReadBytes = 16 * 1024;
 std::vector<LagItem> lag_items(CoreContext& context, const coord::StoredGroup& group) {
   std::map<std::pair<std::string_view, std::int32_t>, const coord::CommittedOffset*> partitions;
   for (const auto& [topic, offsets] : group.topics) {
-    if (!is_current(context.cluster(), topic, offsets)) continue;
+    if (!is_current(context.cluster(), offsets)) continue;
     for (const auto& [index, offset] : offsets.partitions) partitions[{topic, index}] = &offset;
   }
   const KnownTopics topics(context);

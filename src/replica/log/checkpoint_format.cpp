@@ -191,6 +191,7 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
   writer.number(static_cast<std::uint8_t>(checkpoint.installed ? 1 : 0));
   writer.number(checkpoint.partition_max.value());
   writer.number(checkpoint.producer_ids);
+  if (checkpoint.level >= kLevelOfFences) writer.number(checkpoint.catalog_fence.value());
   if (checkpoint.level >= kLevelOfStateRecords) {
     encode_saved_state(writer, checkpoint.state);
   } else {
@@ -247,6 +248,7 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Fe
   checkpoint.installed = reader.number<std::uint8_t>() != 0;
   checkpoint.partition_max = PartitionId(reader.number<std::uint32_t>());
   if (version > kVersionMin) checkpoint.producer_ids = reader.number<std::uint64_t>();
+  if (checkpoint.level >= kLevelOfFences) checkpoint.catalog_fence = Fence(reader.number<std::uint64_t>());
   if (checkpoint.level >= kLevelOfStateRecords) {
     checkpoint.state = decode_saved_state(reader);
   } else {

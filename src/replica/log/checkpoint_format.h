@@ -13,6 +13,7 @@
 #include "../split/lineage.h"
 #include "esc/base/byte_codec.h"
 #include "esc/base/feature_level.h"
+#include "esc/base/fence.h"
 #include "esc/base/result.h"
 #include "esc/base/state_records.h"
 #include "esc/io/disk.h"
@@ -71,6 +72,7 @@ struct Checkpoint {
   // The encoded transaction branches (see Branches). Present at feature level 3 and above.
   std::vector<std::byte> branches{};
   Lineage lineage{};
+  Fence catalog_fence{};     // present at feature level 5 and above
   SavedState state{};        // replaces `metadata` and `partitions` on disk since feature level 4
   StateSections sections{};  // filled by expand_state()
 

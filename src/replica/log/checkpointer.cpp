@@ -228,6 +228,8 @@ void Checkpointer::take_state() {
   checkpoint_.producer_ids = parts_.derived_state.producers().ids_given();
   checkpoint_.branches.clear();
   parts_.derived_state.branches().save(checkpoint_.branches);
+  if (!parts_.context.is_injected(InjectedBug::fence_not_in_checkpoint))
+    checkpoint_.catalog_fence = parts_.catalog.fence();
   checkpoint_.lineage = parts_.context.lineage;
   if (!installing_) checkpoint_.configuration = parts_.log.core().configurations().in_force_at(target_);
   if (checkpoint_.has_copied_members()) checkpoint_.configuration = parts_.copied_members;

@@ -26,6 +26,7 @@ bool frees_room(ByteView payload) {
       case logfmt::EntryKind::noop:  // a new leader's first entry
       case logfmt::EntryKind::configuration:
       case logfmt::EntryKind::partition_delete:
+      case logfmt::EntryKind::catalog_fence:
       case logfmt::EntryKind::log_start: break;
       default: return false;
     }

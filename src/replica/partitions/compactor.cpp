@@ -64,6 +64,16 @@ bool Compactor::may_run() const {
   return source_ == nullptr || !source_->serving();
 }
 
+bool Compactor::has_lease() const {
+  return group_.catalog.has_lease() || group_.context.is_injected(InjectedBug::compaction_without_lease);
+}
+
+bool Compactor::still_wanted() const {
+  std::optional<store::CompactionRules> rules = partition_->compaction();
+  if (rules) rules->until = op_.rules.until;
+  return rules == op_.rules && has_lease();
+}
+
 std::uint32_t Compactor::do_work(Nanos now) {
   if (partition_ == nullptr) return may_run() ? look_around(now) : 0;
   if (!may_run() || partition_->deleted() || !partition_->compaction().has_value()) {
@@ -99,7 +109,7 @@ std::uint32_t Compactor::look_around(Nanos now) {
 }
 
 bool Compactor::due(const Partition& partition, Nanos now, WallMs wall_ms) {
-  if (!partition.compaction().has_value()) return false;
+  if (!partition.compaction().has_value() || !has_lease()) return false;
   if (const auto wait = waits_.find(partition.id()); wait != waits_.end()) {
     if (now < wait->second.until || checkpointer_.saved_rewrites() < wait->second.rewrites) return false;
     waits_.erase(wait);
@@ -122,6 +132,7 @@ void Compactor::begin(Partition& partition) {
   op_.slice = [](store::CompactOp& op, std::uint64_t bytes) {
     static_cast<Compactor*>(op.context)->on_slice(bytes);
   };
+  op_.still_wanted = [](store::CompactOp& op) { return static_cast<Compactor*>(op.context)->still_wanted(); };
   op_.done = [](store::CompactOp& op, Errc code) { static_cast<Compactor*>(op.context)->on_done(code); };
   partition.log().compact(op_);
 }

@@ -33,6 +33,9 @@ class Compactor {
 
  private:
   [[nodiscard]] bool may_run() const;
+  [[nodiscard]] bool has_lease() const;
+  // Returns true if the rules of the running pass are still those of the topic.
+  [[nodiscard]] bool still_wanted() const;
   std::uint32_t look_around(Nanos now);
   [[nodiscard]] bool due(const Partition& partition, Nanos now, WallMs wall_ms);
   void begin(Partition& partition);

@@ -21,6 +21,7 @@ std::uint32_t Expiry::do_work(Nanos now, bool time_is_settled) {
     next_pass_ = now + context.options.retention_interval;
     return 0;
   }
+  const bool may_delete = group_.catalog.may_apply_retention(group_.log.core().configuration());
   std::uint32_t work = 0;
   for (std::size_t i = 0; i < kPartitionsPerIteration; ++i) {
     if (cursor_ >= group_.partitions.list().size()) {
@@ -30,7 +31,7 @@ std::uint32_t Expiry::do_work(Nanos now, bool time_is_settled) {
     }
     Partition& partition = *group_.partitions.list()[cursor_++];
     if (time_is_settled && partition.log().correct_append_times(0, now_ms)) checkpointer_.files_changed();
-    if (expire(partition, now_ms)) ++work;
+    if (may_delete && expire(partition, now_ms)) ++work;
   }
   return work + 1;
 }

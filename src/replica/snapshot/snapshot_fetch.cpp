@@ -369,6 +369,7 @@ void SnapshotFetch::install() {
   phase_ = Phase::checkpoint;
   neighbours_.checkpointer.state().forget_changes();
   neighbours_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
+  group_.catalog.adopt_fence(checkpoint_.catalog_fence);
   if (Status status = group_.context.state_machines.load(checkpoint_); !status)
     return give_up("the leader's metadata cannot be decoded");
   for (const CheckpointPartition& record : checkpoint_.partitions) {

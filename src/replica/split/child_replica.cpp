@@ -38,6 +38,7 @@ Checkpoint checkpoint_of_child(const Checkpoint& parent, const RaftGroupOptions&
   }
   child.installed = true;  // the WAL is still empty
   child.partition_max = parent.partition_max;
+  child.catalog_fence = parent.catalog_fence;
   child.log_ms = parent.log_ms;
   if (options.replica_injected_bug != InjectedBug::branches_not_inherited) child.branches = parent.branches;
   child.lineage = {.ancestors = lineage.ancestors, .born = lineage.split_index};

@@ -31,7 +31,7 @@ from suites.settings import alter
 from suites.tokens import AUDIENCE, ISSUER, Key, code_for
 from suites.user_import import DENY, create_acls
 
-LEVEL = 4  # the highest feature level of the current build
+LEVEL = 5  # the highest feature level of the current build
 OK = 0
 NOT_CONTROLLER, POLICY_VIOLATION = 41, 44
 TOPIC, GROUP = 2, 32  # resource types
@@ -50,6 +50,12 @@ class News:
 
 def has_node_links(cluster: Cluster) -> bool:
     return any(re.search("peer_link_up.*group=-1", node.log()) for node in cluster.alive())
+
+
+def writes_fences(cluster: Cluster) -> bool:
+    """The response to the change follows the commit of the fence, which a majority then has in its WAL."""
+    check(is_set(TOPIC, "quiet", "max.message.bytes", "100000")(cluster), "a topic is configured")
+    return any("catalog_fence" in run_to_end(cluster.context.esctl, "wal", "dump", node.data_dir, "--entries")[1] for node in cluster.alive())
 
 
 def write_quiet(cluster: Cluster) -> None:
@@ -175,6 +181,8 @@ def check_news(cluster: Cluster, level: int) -> None:
         check(not has_node_links(cluster), f"a node link has opened at level {level}")
     elif len(cluster.nodes) > 1:
         eventually(lambda: has_node_links(cluster), what="the nodes open node links")
+    if len(cluster.nodes) > 1:
+        eventually(lambda: writes_fences(cluster) == (level >= 5), what=f"fences are written only from level 5 (now {level})")
 
 
 def levels(cluster: Cluster) -> tuple[int, dict[int, int]]:
@@ -216,6 +224,11 @@ def a_cluster_of_level_2_gets_the_new_features(context: Context) -> None:
 @test(timeout=200)
 def a_cluster_of_level_3_gets_the_new_features(context: Context) -> None:
     finalize_with_news(context, "0.3.0/cluster")
+
+
+@test(timeout=200)
+def a_cluster_of_level_4_gets_the_new_features(context: Context) -> None:
+    finalize_with_news(context, "0.4.0/cluster")
 
 
 @test(timeout=200)

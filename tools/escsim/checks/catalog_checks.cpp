@@ -9,7 +9,7 @@
 
 #include "esc/base/crc32c.h"
 #include "esc/catalog/node_report.h"
-#include "esc/controller/authorization_lease.h"
+#include "esc/controller/catalog_lease.h"
 #include "world/host.h"
 
 namespace esc::escsim {
@@ -53,9 +53,9 @@ void Observer::observe_lease() {
   if (const replica::RaftGroup* const own = host_.group(catalog::kCatalogGroup);
       own != nullptr && own->leading())
     world_.catalogs.add_applied_by_leader(index, world_.clock.now());
-  const Nanos until = context.authorization_known_until();
+  const Nanos until = context.lease_until();
   if (std::exchange(catalog_seen_.lease_until, until) == until) return;
-  const Nanos age = context.env().clock.since_boot() - (until - controller::AuthorizationLease::kLasts);
+  const Nanos age = context.env().clock.since_boot() - (until - controller::CatalogLease::kLasts);
   if (index < world_.catalogs.applied_before(world_.clock.now() - age - kClockErrorMax))
     world_.model.fail(fmt::format("{} holds a lease without the changes that preceded it", host_.name()));
 }

@@ -150,6 +150,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The source of mirror {{ $labels.mirror }} of {{ $labels.cluster }} has deleted records before they were copied; raise its retention"}
+      - alert: EscdCleanupPaused
+        expr: esc_cleanup_paused > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} cannot reach a controller, so it pauses retention and compaction; run esctl cluster status"}
       - alert: EscdDedupWindowTooSmall
         expr: increase(esc_dedup_evicted_ids_total[1h]) > 0
         labels: {severity: warning}

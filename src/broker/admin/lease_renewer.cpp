@@ -1,4 +1,4 @@
-#include "authorization_watch.h"
+#include "lease_renewer.h"
 
 #include <utility>
 
@@ -11,23 +11,22 @@ namespace {
 
 // A lease counts from its request, so each attempt is a new call. A later response would be useless.
 constexpr peer::RpcMethod kRenewLease{.kind = peer::kServiceLease,
-                                      .timeout = controller::AuthorizationLease::kLasts};
+                                      .timeout = controller::CatalogLease::kLasts};
 
 }  // namespace
 
-void AuthorizationWatch::do_work(Index sent, NodeId leader) {
+void LeaseRenewer::do_work(Index sent, NodeId leader) {
   // Hold a lease in observe mode too, so that clients need not wait when enforcement begins.
-  const bool needs_lease =
-      context_.is_secured() || context_.options().authorization == catalog::AuthorizationMode::observe;
-  if (needs_lease && leader != NodeId(0) && context_.cluster().level() >= FeatureLevel(3)) ask();
+  const bool needs_lease = context_.options().nodes.size() > 1 || context_.is_secured() ||
+                           context_.options().authorization == catalog::AuthorizationMode::observe;
+  if (needs_lease && leader != NodeId(0)) ask();
   if (lease_.extend(sent)) {
-    notify_every_core(context_.router(), [until = lease_.until()](CoreContext& target) {
-      target.set_authorization_known_until(until);
-    });
+    notify_every_core(context_.router(),
+                      [until = lease_.until()](CoreContext& target) { target.set_lease_until(until); });
   }
 }
 
-void AuthorizationWatch::ask() {
+void LeaseRenewer::ask() {
   const Nanos now = context_.env().clock.since_boot();
   if (!lease_.is_due(now)) return;
   if (context_.options().controller_bug == controller::InjectedBug::lease_unconfirmed)
@@ -38,7 +37,7 @@ void AuthorizationWatch::ask() {
   if (rpc_.call_once({.group = catalog::kCatalogGroup}, kRenewLease, {}, done)) lease_.asked(now);
 }
 
-void AuthorizationWatch::on_response(Nanos asked_at, ByteView payload) {
+void LeaseRenewer::on_response(Nanos asked_at, ByteView payload) {
   ByteReader reader(payload);
   const Index newest(reader.number<std::uint64_t>());
   if (!reader.at_end()) return;

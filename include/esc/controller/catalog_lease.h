@@ -1,9 +1,10 @@
-// Authorization leases ensure that a revoked permission stops working on every node, even an isolated one.
+// Catalog leases ensure that a revoked permission stops working on every node, even an isolated one, and that
+// no node deletes records by outdated settings.
 //
-// Users and ACLs are stored in the catalog, the metadata that Raft group 0 replicates. A node uses its copy
-// only while it holds a lease, which it requests from that Raft group's leader every second. The leader
-// confirms its leadership with a majority and responds with its catalog index. Once the node has applied that
-// index, the lease is valid until five seconds after the request was sent.
+// The catalog is the metadata that Raft group 0 replicates. A node authorizes clients, applies retention and
+// compacts only while it holds a lease, which it requests from that Raft group's leader every second. The
+// leader confirms its leadership with a majority and responds with its catalog index. Once the node has
+// applied that index, the lease is valid until five seconds after the request was sent.
 //
 // A node that misses a revocation therefore loses its lease by a time that the leader can compute. The leader
 // acknowledges the revocation only when every node has applied it or lost its lease.
@@ -23,7 +24,7 @@
 namespace esc::controller {
 
 // The lease that this node holds.
-class AuthorizationLease {
+class CatalogLease {
  public:
   // The duration of a lease, measured from when the request was sent.
   static constexpr Nanos kLasts = 5 * kSecond;
@@ -78,7 +79,7 @@ class GivenLeases {
   [[nodiscard]] bool are_over(NodeId node, Nanos since, Nanos now) const {
     const auto asked = asked_.find(node);
     const Nanos newest = std::max(leads_since_, asked == asked_.end() ? 0 : asked->second);
-    return now >= std::min(newest, since) + AuthorizationLease::kOver;
+    return now >= std::min(newest, since) + CatalogLease::kOver;
   }
 
  private:

@@ -1,6 +1,6 @@
 // A revoked right ends: at a node that hears of no leader, and before the change is answered. See also
 // revocation_model_test.cpp.
-#include "esc/controller/authorization_lease.h"
+#include "esc/controller/catalog_lease.h"
 
 #include "esc/catalog/node_settings.h"
 #include "esc/wire/api/alter_user.h"
@@ -20,8 +20,8 @@ constexpr std::uint32_t kOwnSocket = 1;  // the node's own
 
 // --- the lease ------------------------------------------------------------------------------------------
 
-TEST(AuthorizationLease, counts_from_the_question_once_the_catalog_is_known) {
-  controller::AuthorizationLease lease;
+TEST(CatalogLease, counts_from_the_question_once_the_catalog_is_known) {
+  controller::CatalogLease lease;
   ASSERT_TRUE(lease.is_due(kSecond));
   lease.asked(kSecond);
   EXPECT_FALSE(lease.is_due(kSecond));
@@ -31,8 +31,8 @@ TEST(AuthorizationLease, counts_from_the_question_once_the_catalog_is_known) {
   EXPECT_EQ(lease.until(), 6 * kSecond);
 }
 
-TEST(AuthorizationLease, does_not_end_earlier_by_an_older_answer) {
-  controller::AuthorizationLease lease;
+TEST(CatalogLease, does_not_end_earlier_by_an_older_answer) {
+  controller::CatalogLease lease;
   lease.asked(kSecond);
   lease.asked(2 * kSecond);
   lease.granted(2 * kSecond, Index(1));
@@ -42,13 +42,13 @@ TEST(AuthorizationLease, does_not_end_earlier_by_an_older_answer) {
   EXPECT_EQ(lease.until(), 7 * kSecond);
 }
 
-TEST(AuthorizationLease, a_lagging_node_uses_the_newest_grant_whose_index_it_has_applied) {
-  controller::AuthorizationLease lease;
+TEST(CatalogLease, a_lagging_node_uses_the_newest_grant_whose_index_it_has_applied) {
+  controller::CatalogLease lease;
   for (std::int64_t second = 1; second <= 20; ++second)
     lease.granted(second * kSecond, Index(static_cast<std::uint64_t>(second)));
   EXPECT_FALSE(lease.extend(Index(15))) << "these grants have expired";
   EXPECT_TRUE(lease.extend(Index(17)));
-  EXPECT_EQ(lease.until(), 17 * kSecond + controller::AuthorizationLease::kLasts);
+  EXPECT_EQ(lease.until(), 17 * kSecond + controller::CatalogLease::kLasts);
 }
 
 TEST(GivenLeases, are_over_soon_after_the_last_question_or_the_change) {
@@ -93,7 +93,7 @@ struct CutOff : testing::Test {
 
 TEST_F(CutOff, serves_by_its_rules_for_as_long_as_it_has_a_lease) {
   set({{"kafka.rights", "on"}});
-  world.broker->context().set_authorization_known_until(world.clock.now() + kSecond);
+  world.broker->context().set_lease_until(world.clock.now() + kSecond);
   ask(kClient);
   ASSERT_TRUE(world.answered());
   EXPECT_EQ(outcome(), ErrorCode::cluster_authorization_failed);
@@ -157,7 +157,7 @@ TEST_F(Revoking, is_answered_when_no_node_can_have_a_lease_from_before) {
   ask_to_delete();
   EXPECT_FALSE(world.answered());
   EXPECT_EQ(world.broker->context().cluster().catalog().find_user("ann"), nullptr) << "here it holds";
-  world.turn_for(controller::AuthorizationLease::kOver);
+  world.turn_for(controller::CatalogLease::kOver);
   EXPECT_TRUE(world.answered());
   // Nobody has asked for a lease since: there is nothing to wait for.
   create();
@@ -183,7 +183,7 @@ TEST_F(Revoking, is_answered_no_earlier_to_who_asks_again) {
   world.ask(wire::AlterUserRequest{.name = "ann", .action = wire::AlterUserRequest::kDelete}, 0, 1);
   world.turn_for(500 * kMillisecond);
   EXPECT_FALSE(world.answered()) << "a node that is cut off may still know her";
-  world.turn_for(controller::AuthorizationLease::kOver);
+  world.turn_for(controller::CatalogLease::kOver);
   ASSERT_TRUE(world.answered());
   EXPECT_EQ(world.answer<wire::AlterUserResponse>(0).error_code, ErrorCode::resource_not_found);
 }
@@ -195,7 +195,7 @@ TEST_F(Revoking, waits_for_rules_that_are_gone_already_too) {
   world.ask(wire::DeleteAclsRequest{.filters = filters}, 3);
   world.turn_for(500 * kMillisecond);
   EXPECT_FALSE(world.answered()) << "the response to the removal may have been lost";
-  world.turn_for(controller::AuthorizationLease::kOver);
+  world.turn_for(controller::CatalogLease::kOver);
   ASSERT_TRUE(world.answered());
   const auto result = world.answer<wire::DeleteAclsResponse>(3).filter_results[0];
   EXPECT_EQ(result.error_code, ErrorCode::none);
@@ -214,7 +214,7 @@ TEST_F(Revoking, keeps_nobody_else_waiting) {
   world.ask(request, 7, 1);
   world.turn_for(500 * kMillisecond);
   EXPECT_TRUE(world.answered());
-  world.turn_for(controller::AuthorizationLease::kOver);  // the other one has his answer, too
+  world.turn_for(controller::CatalogLease::kOver);  // the other one has his answer, too
 }
 
 // --- batches on their way ---------------------------------------------------------------------------------
