@@ -9,7 +9,8 @@ from check_unit import SANITIZER_ENVIRONMENT
 RELEASE, SANITIZED = "build/release/escsim", "build/asan/escsim"
 SEEDS_SANITIZED = "1..30"   # the short check runs these under sanitizers
 SEEDS_TWICE = "1..100"      # each runs twice, and the two runs must be equal
-SEEDS_ONCE = "101..1000"    # known to pass
+SEEDS_ONCE = "101..1000"    # known to pass, and to hit the required probes
+SEEDS_PROBED = "1..150"     # hit the required probes of moves and splits
 SEEDS_FRESH = 2000          # new after every change of the sources
 SEEDS_FORCED = 50           # the first of the fresh seeds again, with a majority's disks lost and a forced start
 SEEDS_UPGRADED = 300        # and again, with nodes that are upgraded and downgraded
@@ -19,6 +20,7 @@ SEEDS_MOVES = 150           # and again, with Raft groups that move between five
 SEEDS_SPLITS = 150          # and again, with Raft groups that split
 SEEDS_SCALED = 30           # and again, with nine nodes on which the planner places the Raft groups
 SEEDS_MIRRORED = 100        # and again, with a second cluster that mirrors the first
+SEEDS_COMBINED = 20         # the first of the fresh seeds again, with upgrades, ACLs and splits at once
 SEEDS_JUNK = 100            # and again, with junk in new and freed memory, which is five times as slow
 
 
@@ -72,9 +74,11 @@ def run_simulator(runner: Runner) -> Outcome:
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_SPLITS), "--once", "--splits"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_SCALED), "--once", "--scaled"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_MIRRORED), "--mirrored"),
+        lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_COMBINED), "--once", "--upgraded", "--secured", "--splits"),
         lambda: run_seeds(runner, RELEASE, fresh_seeds(SEEDS_JUNK), "--once", env={"MALLOC_CONF": "junk:true"}),
         lambda: run_seeds(runner, RELEASE, SEEDS_TWICE),
-        lambda: run_seeds(runner, RELEASE, SEEDS_ONCE, "--once"),
+        lambda: run_seeds(runner, RELEASE, SEEDS_ONCE, "--once", "--probes"),
+        lambda: run_seeds(runner, RELEASE, SEEDS_PROBED, "--once", "--probes", "--moves", "--splits"),
         lambda: run_listed(runner, r"^(\d+) listed seeds passed", r"^seed .*", "--regress", "tests/sim/seeds.txt"),
         lambda: run_listed(runner, r"^(\d+) of \d+ injected bugs found", r".*(?:NOT FOUND|without the bug).*",
                            "--check-bugs", "--try-first", "tests/sim/bug_seeds.txt", "--jobs", str(JOBS)))

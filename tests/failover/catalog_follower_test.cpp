@@ -10,37 +10,6 @@ namespace {
 
 using catalog::kCatalogGroup;
 
-const broker::ClusterView& view_of(const Host& host) {
-  return host.shards().back()->broker().context().cluster();
-}
-
-// Nodes 1 and 2 follow the catalog. They form a majority of Raft group 1, which node 2 leads.
-class ReplicaMoveOfCatalog : public ReplicaMove {
- protected:
-  void start(const Configure& configure = {}) {
-    ReplicaMove::start(configure);
-    move_catalog({4, 5, 3});
-  }
-  void move_catalog(const Nodes& nodes) {
-    begin_move(kCatalogGroup, nodes);
-    await_move();
-    const Host& first = node(static_cast<std::uint32_t>(nodes.front()));
-    cluster().run_until("the first node is the controller",
-                        [&] { return cluster().leader(kCatalogGroup) == &first; });
-    cluster().run_for(100 * kMillisecond);
-  }
-  std::string create(const Host& through, std::string_view topic, std::int32_t partitions = 1) {
-    return client().await(client().create_topic(through, topic, partitions)).outcome;
-  }
-  void await_current(const Host& host) {
-    cluster().run_until("the catalog is current", [&] { return view_of(host).current(); });
-  }
-  void restart(Host& host) {
-    host.crash(sim::CrashKind::process);
-    host.boot();
-  }
-};
-
 TEST_F(ReplicaMoveOfCatalog, every_node_has_a_change_when_it_is_acknowledged) {
   start();
   int number = 0;

@@ -6,7 +6,7 @@ namespace {
 
 constexpr WallMs kMonthMs = WallMs{30} * 24 * 3600 * 1000;
 // escsim's model ignores this topic, so its records may expire.
-constexpr TopicPartition kExpiring{escsim::kDiary};
+constexpr TopicPartition kExpiring{escsim::kExpiringTopic};
 
 class FailoverOfClocks : public ClusterTest {
  protected:

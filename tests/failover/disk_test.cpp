@@ -200,7 +200,7 @@ TEST_F(FailoverOfFullDisks,
   start({}, [](const Host&, shard::ShardOptions& options) {
     options.group.wal.segment_bytes = options.group.wal.initial_segment_bytes = 512 * kKiB;
   });
-  const TopicPartition expendable{escsim::kDiary};
+  const TopicPartition expendable{escsim::kExpiringTopic};
   ASSERT_EQ(client().await(client().create_topic(leader(), expendable.topic, 1)).outcome, kSuccess);
   produce_bytes(8 * kKiB, expendable);
   fill_all_disks();

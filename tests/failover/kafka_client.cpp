@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "esc/catalog/node_settings.h"
 #include "esc/client/reply.h"
 #include "esc/wire/api/alter_nodes.h"
 #include "esc/wire/api/delete_records.h"
+#include "esc/wire/api/delete_topics.h"
 #include "esc/wire/api/elect_leaders.h"
 #include "esc/wire/api/fetch.h"
+#include "esc/wire/api/incremental_alter_configs.h"
 #include "esc/wire/api/metadata.h"
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/produce.h"
@@ -19,6 +22,11 @@ namespace {
 
 constexpr Nanos kOneDay = 24 * 3600 * kSecond;
 constexpr std::int32_t kBrokerTimeoutMs = 30'000;  // the default of stock clients
+
+wire::ErrorCode read_outcome(const auto& outcome, Response& response) {
+  response.message = outcome.error_message.value_or("");
+  return outcome.error_code;
+}
 
 }  // namespace
 
@@ -150,8 +158,32 @@ Request KafkaClient::create_topic(const Host& node, std::string_view topic, std:
   wire::CreateTopicsRequest message;
   message.topics = topics;
   message.timeout_ms = kBrokerTimeoutMs;
-  return send<wire::CreateTopicsResponse>(
-      node, message, 5, [](const auto& reply, Response&) { return reply.topics[0].error_code; });
+  return send<wire::CreateTopicsResponse>(node, message, 5, [](const auto& reply, Response& response) {
+    return read_outcome(reply.topics[0], response);
+  });
+}
+
+Request KafkaClient::delete_topic(const Host& node, std::string_view topic) {
+  const wire::String names[] = {topic};
+  wire::DeleteTopicsRequest message;
+  message.topic_names = names;
+  message.timeout_ms = kBrokerTimeoutMs;
+  return send<wire::DeleteTopicsResponse>(node, message, 5, [](const auto& reply, Response& response) {
+    return read_outcome(reply.responses[0], response);
+  });
+}
+
+Request KafkaClient::configure(const Host& node, std::string_view topic, std::string_view key,
+                               std::string_view value) {
+  using Message = wire::IncrementalAlterConfigsRequest;
+  const Message::Resource::Config config{.name = key, .value = value};
+  const Message::Resource resource{
+      .resource_type = catalog::kResourceTopic, .resource_name = topic, .configs = {&config, 1}};
+  Message message;
+  message.resources = {&resource, 1};
+  return send<wire::IncrementalAlterConfigsResponse>(
+      node, message, 1,
+      [](const auto& reply, Response& response) { return read_outcome(reply.responses[0], response); });
 }
 
 Request KafkaClient::delete_records(const Host& node, TopicPartition partition, std::int64_t before) {

@@ -28,6 +28,7 @@ struct TopicPartition {
 // The fields of all kinds of responses that the tests look at.
 struct Response {
   std::string outcome;  // Kafka's name of the error code, or kNoResponse; empty while the request waits
+  std::string message;  // of a change of a topic
   std::uint32_t node = 0;
   Nanos sent_at = 0;
   Nanos received_at = 0;
@@ -77,6 +78,8 @@ class KafkaClient {
   Request metadata(const Host& node, TopicPartition partition);
   Request create_topic(const Host& node, std::string_view topic, std::int32_t partitions,
                        std::span<const wire::CreateTopicsRequest::Config> configs = {});
+  Request delete_topic(const Host& node, std::string_view topic);
+  Request configure(const Host& node, std::string_view topic, std::string_view key, std::string_view value);
   Request delete_records(const Host& node, TopicPartition partition, std::int64_t before);
   Request elect_leader(const Host& node, TopicPartition partition, std::int32_t timeout_ms);
   Request remove_node(const Host& controller, const Host& removed);

@@ -49,4 +49,35 @@ class ReplicaMove : public ClusterTest {
   Host& node(std::uint32_t number) { return cluster().node(number); }
 };
 
+inline const broker::ClusterView& view_of(const Host& host) {
+  return host.shards().back()->broker().context().cluster();
+}
+
+// Nodes 1 and 2 follow the catalog. They form a majority of Raft group 1, which node 2 leads.
+class ReplicaMoveOfCatalog : public ReplicaMove {
+ protected:
+  void start(const Configure& configure = {}) {
+    ReplicaMove::start(configure);
+    move_catalog({4, 5, 3});
+  }
+  void move_catalog(const Nodes& nodes) {
+    begin_move(catalog::kCatalogGroup, nodes);
+    await_move();
+    const Host& first = node(static_cast<std::uint32_t>(nodes.front()));
+    cluster().run_until("the first node is the controller",
+                        [&] { return cluster().leader(catalog::kCatalogGroup) == &first; });
+    cluster().run_for(100 * kMillisecond);
+  }
+  std::string create(const Host& through, std::string_view topic, std::int32_t partitions = 1) {
+    return client().await(client().create_topic(through, topic, partitions)).outcome;
+  }
+  void await_current(const Host& host) {
+    cluster().run_until("the catalog is current", [&] { return view_of(host).current(); });
+  }
+  void restart(Host& host) {
+    host.crash(sim::CrashKind::process);
+    host.boot();
+  }
+};
+
 }  // namespace esc::failover

@@ -43,7 +43,7 @@ class RaftGroupSplit : public ReplicaMove {
   void outrun_wal() {
     await_child_leader();
     const Index split = leader().group(group())->core().last_index();
-    const std::string filler(escsim::kDiary);  // the fixture does not check its records
+    const std::string filler(escsim::kExpiringTopic);  // the fixture does not check its records
     ASSERT_EQ(client().await(client().create_topic(node(1), filler, 2)).outcome, kSuccess);
     for (int round = 0; leader().group(group())->core().log().snapshot_index() <= split; ++round) {
       ASSERT_LT(round, 100);
@@ -160,11 +160,11 @@ TEST_F(RaftGroupSplit, a_split_pauses_a_producer_for_less_than_600_ms) {
 TEST_F(RaftGroupSplit, consumers_learn_of_a_split_while_the_leaders_disk_stalls) {
   start_three();
   producer().stop();
-  ASSERT_EQ(client().await(client().create_topic(node(1), escsim::kDiary, 2)).outcome, kSuccess);
+  ASSERT_EQ(client().await(client().create_topic(node(1), escsim::kExpiringTopic, 2)).outcome, kSuccess);
   cluster().run_for(100 * kMillisecond);
   Host& host = leader();
   const replica::RaftGroup& parent = *host.group(group());
-  const TopicPartition staying{escsim::kDiary,
+  const TopicPartition staying{escsim::kExpiringTopic,
                                static_cast<std::int32_t>(parent.partitions().back()->identity().index)};
   KafkaClient idle(cluster());
   KafkaClient waits_in_parent(cluster());

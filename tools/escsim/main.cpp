@@ -111,6 +111,8 @@ int run(int argc, char** argv) {
   app.add_option("--stop-after", options.farm.seconds_max, "Stop after this many seconds of real time");
   add_feature_options(app, options.farm.simulation.features);
   app.add_flag("--once", options.farm.once, "Skip the second run of each seed, which checks determinism");
+  app.add_flag("--probes", options.farm.probes,
+               "Count the seeds that hit each probe, and fail if none hit a required one");
   app.add_flag("--keep-going", options.farm.keep_going, "Do not stop at the first failing seed");
   app.add_flag("--logs", options.logs, "With --seed, print the server logs on standard error");
   // Aliases from earlier releases. The empty group hides them from the help.
@@ -119,6 +121,11 @@ int run(int argc, char** argv) {
   app.add_flag("--check-plants", options.check_injected_bugs)->group("");
   CLI11_PARSE(app, argc, argv);
   if (options.list_injected_bugs) return list_injected_bugs();
+  if (const Features modes = options.farm.simulation.features.without(kOrdinaryFeatures);
+      compatible(modes) != modes) {
+    fmt::print(stderr, "escsim: these modes do not combine; see \"Not covered\" in tools/escsim/README.md\n");
+    return 2;
+  }
   options.farm.simulation.chaos_time = options.seconds * kSecond;
   if (!options.injected_bug.empty()) {
     const InjectedBug* const injected_bug = injected_bug_named(options.injected_bug);

@@ -32,6 +32,7 @@ struct Message {
   std::uint64_t acknowledged = 0;
   std::uint64_t events = 0;
   Nanos virtual_time = 0;
+  Probes probes{};
   char reason[kReasonBytes] = {};
 };
 static_assert(sizeof(Message) <= 4096, "must fit into one atomic pipe write");
@@ -64,6 +65,7 @@ Message run_seed(const FarmOptions& options, std::uint64_t seed) {
                   .acknowledged = report.acknowledged,
                   .events = report.events,
                   .virtual_time = report.virtual_time,
+                  .probes = report.probes,
                   .reason = {}};
   std::strncpy(message.reason, report.reason.c_str(), kReasonBytes - 1);
   return message;
@@ -107,6 +109,7 @@ class SeedRunner {
   std::uint64_t acknowledged_ = 0;
   std::uint64_t events_ = 0;
   Nanos virtual_time_ = 0;
+  Probes::Counts probes_{};
   bool stop_ = false;
 };
 
@@ -150,6 +153,7 @@ bool SeedRunner::read(Worker& worker) {
   if (!message.ended) return true;
   acknowledged_ += message.acknowledged;
   events_ += message.events;
+  message.probes.add_to(probes_);
   virtual_time_ += message.virtual_time;
   if (message.ok) {
     ++passed_;
@@ -211,7 +215,7 @@ FarmResult SeedRunner::run() {
     ::waitpid(worker.pid, nullptr, 0);
   }
   if (!options_.quiet) summarise(since(begin));
-  return {passed_, failed_, first_failed_, first_reason_};
+  return {passed_, failed_, first_failed_, first_reason_, probes_};
 }
 
 // One list entry; false: it is malformed.
@@ -239,7 +243,12 @@ FarmResult run_seeds(const FarmOptions& options) {
 }
 
 int run_farm(const FarmOptions& options) {
-  return run_seeds(options).failed == 0 ? 0 : 1;
+  const FarmResult result = run_seeds(options);
+  if (!options.probes || result.failed > 0) return result.failed == 0 ? 0 : 1;
+  fmt::print("{}\n", describe_probes(result.probes));
+  const std::vector<std::string> missed = missed_probes(result.probes, options.simulation.features);
+  for (const std::string& probe : missed) fmt::print("seed range MISSED a required probe: {}\n", probe);
+  return missed.empty() ? 0 : 1;
 }
 
 int run_list(const std::string& path, const FarmOptions& options) {

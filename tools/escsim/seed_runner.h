@@ -17,6 +17,7 @@ struct FarmOptions {
   bool quiet = false;       // print nothing
   double seconds_max = 0;   // of real time, then no further seed is begun; 0: no limit
   bool evaluate = false;    // count only failures that match the injected bug
+  bool probes = false;      // print the probes, and fail if no seed has hit a required one
   SimulationOptions simulation;
 };
 
@@ -25,6 +26,7 @@ struct FarmResult {
   std::uint64_t failed = 0;
   std::uint64_t first_failed = 0;  // the first to be found, not the lowest
   std::string reason;
+  Probes::Counts probes{};
 };
 
 [[nodiscard]] FarmResult run_seeds(const FarmOptions& options);

@@ -16,10 +16,12 @@
 #include "clients/jobs.h"
 #include "clients/lag_watcher.h"
 #include "clients/retention_producer.h"
+#include "clients/stale_client.h"
 #include "clients/topic_recreator.h"
 #include "faults/faults.h"
 #include "mirror/mirror_target.h"
 #include "operators/acl_administrator.h"
+#include "operators/cleanup_changer.h"
 #include "operators/configurer.h"
 #include "operators/final_outage.h"
 #include "operators/growth.h"
@@ -60,6 +62,7 @@ class Simulation {
   SimulationReport run();
 
  private:
+  void add_catalog_clients();
   void tick();
   void enter(Phase phase, Nanos limit);
   void note_audited();
@@ -71,7 +74,7 @@ class Simulation {
   [[nodiscard]] std::string_view unfinished() const;
   [[nodiscard]] std::uint64_t commits() const;  // of the group
   [[nodiscard]] std::string converged() const;
-  [[nodiscard]] std::string passing_topic() const;
+  [[nodiscard]] std::string incomplete_topic() const;
 
   SimulationOptions options_;
   Scenario scenario_;
@@ -103,6 +106,8 @@ class Simulation {
   std::unique_ptr<ReplicaMover> replica_mover_;   // likewise
   std::unique_ptr<FinalOutage> outage_;           // likewise
   std::unique_ptr<MirrorTarget> target_;          // likewise
+  // These clients start with the seed, stop after the heal phase, and must then become quiet.
+  std::vector<std::unique_ptr<Client>> others_;
   Phase phase_ = Phase::chaos;
   Nanos phase_end_ = 0;
   std::vector<std::uint64_t> acknowledged_at_heal_;
@@ -175,19 +180,20 @@ Simulation::Simulation(const SimulationOptions& options)
     watcher_ = std::make_unique<LagWatcher>(world_, host, "watcher", prng_.fork(host));
   ++host;
   if (scenario_.topic_changes)
-    recreator_ = std::make_unique<TopicRecreator>(world_, host, "tenant", prng_.fork(host), 900'000'000ull);
+    recreator_ =
+        std::make_unique<TopicRecreator>(world_, host, "recreator", prng_.fork(host), 900'000'000ull);
   if (++host; scenario_.rule_changes)
     configurer_ = std::make_unique<Configurer>(world_, host, "configurer", prng_.fork(host));
   if (++host; scenario_.grows_after > 0) growth_ = std::make_unique<Growth>(world_, hosts_, prng_.fork(host));
   if (++host; scenario_.upgrades)
     upgrader_ = std::make_unique<Upgrader>(world_, host, "upgrader", prng_.fork(host), hosts_);
   if (++host; scenario_.forgets)
-    compacted_ = std::make_unique<CompactedProducer>(world_, host, "keeper", prng_.fork(host));
+    compacted_ = std::make_unique<CompactedProducer>(world_, host, "compacted", prng_.fork(host));
   if (++host; scenario_.expires_after > 0)
-    retention_ = std::make_unique<RetentionProducer>(world_, host, "diarist", prng_.fork(host));
+    retention_ = std::make_unique<RetentionProducer>(world_, host, "expiring", prng_.fork(host));
   if (++host; scenario_.secured) {
     const auto standing = std::make_shared<Standing>();
-    acls_ = std::make_unique<AclAdministrator>(world_, host, "officer", prng_.fork(host), standing);
+    acls_ = std::make_unique<AclAdministrator>(world_, host, "acls", prng_.fork(host), standing);
     ++host;
     producers_.push_back(std::make_unique<AuthenticatingProducer>(world_, host, "guest", prng_.fork(host),
                                                                   800'000'000ull, standing));
@@ -199,7 +205,16 @@ Simulation::Simulation(const SimulationOptions& options)
     replica_mover_ = std::make_unique<ReplicaMover>(world_, kFirstClient - 2, "placer", prng_.fork(6));
   if (scenario_.outage != Outage::none)
     outage_ = std::make_unique<FinalOutage>(world_, kFirstClient - 3, prng_.fork(7), hosts_, faults_);
+  add_catalog_clients();
   if (scenario_.mirrored) target_ = std::make_unique<MirrorTarget>(world_, options.seed);
+}
+
+void Simulation::add_catalog_clients() {
+  if (scenario_.stale_client)
+    others_.push_back(
+        std::make_unique<StaleClient>(world_, kFirstClient - 4, "stale", prng_.fork(8), 700'000'000ULL));
+  if (scenario_.cleanup_changes)
+    others_.push_back(std::make_unique<CleanupChanger>(world_, kFirstClient - 5, "cleanup", prng_.fork(9)));
 }
 
 void Simulation::enter(Phase phase, Nanos limit) {
@@ -239,10 +254,14 @@ void Simulation::tick() {
   if (growth_ != nullptr) growth_->advance(phase_ != Phase::chaos);
   faults_.supervise();
   if (target_ != nullptr) target_->supervise();
+  Stages stages;
   for (const auto& host : hosts_) {
+    stages |= host->observer().probe();
     if (const std::string why = wrong_reported_leader(*host, world_); !why.empty()) model_.fail(why);
-    if (scenario_.forced_after == 0) host->observer().check_catalog_lag();
+    if (scenario_.forced_after == 0) host->observer().check_catalog_lag(hosts_);
   }
+  model_.probes().enter(stages);
+  faults_.on_stages(stages);
   if (phase_ == Phase::audit) note_audited();
   if (phase_complete()) {
     advance();
@@ -298,6 +317,7 @@ void Simulation::advance() {
     case Phase::heal:
       for (const auto& producer : producers_) producer->stop();
       for (const auto& member : members_) member->stop();
+      for (const auto& client : others_) client->stop();
       if (recreator_ != nullptr) recreator_->stop();
       if (watcher_ != nullptr) watcher_->stop();
       if (compacted_ != nullptr) compacted_->stop();
@@ -352,7 +372,7 @@ std::string Simulation::unhealed() const {
   if (adder_ != nullptr && !adder_->quiet() && !scenario_.splits)
     return "the Raft groups have not been added";
   if (recreator_ != nullptr && recreator_->changes() <= changes_at_heal_)
-    return "the temporary topic does not change";
+    return "the recreated topic does not change";
   if (configurer_ != nullptr && !configurer_->quiet())
     return "the segment settings of the topic are still changing";
   if (acls_ != nullptr && !acls_->quiet()) return "the guest's permissions have not been restored";
@@ -369,6 +389,8 @@ std::string_view Simulation::unfinished() const {
   const auto busy = [](const auto& client) { return client != nullptr && !client->quiet(); };
   if (std::ranges::any_of(producers_, busy)) return "a producer waits for a response";
   if (std::ranges::any_of(members_, busy)) return "a member of the consumer group waits for a response";
+  if (std::ranges::any_of(others_, busy))
+    return "a change of the cleanup settings or a stale client waits for a response";
   if (busy(replica_mover_)) return "a request to move a Raft group has no response";
   // A split needs all replicas in sync, and with a short WAL a replica may catch up only without load.
   if (busy(adder_)) return "the Raft groups have not been split";
@@ -376,7 +398,7 @@ std::string_view Simulation::unfinished() const {
   if (busy(watcher_)) return "a request for consumer lag has no response";
   if (busy(compacted_)) return "the producer of the compacted topic is not done";
   if (busy(retention_)) return "expired records are not deleted";
-  if (busy(recreator_)) return "the temporary topic is still changing";
+  if (busy(recreator_)) return "the recreated topic is still changing";
   return busy(jobs_) ? "a transactional job is not done" : "";
 }
 
@@ -418,23 +440,26 @@ std::string Simulation::converged() const {
   if (std::string why = outdated_report(hosts_); !why.empty()) return why;
   if (std::string why = scenario_.scaled() ? unbalanced(scenario_, hosts_) : ""; !why.empty()) return why;
   if (recreator_ == nullptr) return {};
-  return passing_topic();
+  if (!hosts_.front()->shards().front()->broker().context().cluster().catalog().deleted_topics().empty())
+    return "the deletion of a topic is not confirmed";
+  return incomplete_topic();
 }
 
 // Why it is neither there as a whole nor gone as a whole, or nothing. Replicas are equal.
-std::string Simulation::passing_topic() const {
+std::string Simulation::incomplete_topic() const {
   std::int32_t partitions = 0;
   std::optional<TopicId> id;
   for (std::uint32_t group = 0; group < scenario_.groups; ++group) {
     for (const replica::Partition* partition : any_replica(hosts_, RaftGroupId(group))->partitions()) {
-      if (partition->identity().topic != kPassingTopic) continue;
+      if (partition->identity().topic != kRecreatedTopic) continue;
       if (id && *id != partition->identity().topic_id) return "partitions of a deleted topic are still there";
       id = partition->identity().topic_id;
       ++partitions;
     }
   }
-  if (partitions == 0 || partitions == kPassingPartitions) return {};
-  return fmt::format("only {} of {} partitions of the temporary topic exist", partitions, kPassingPartitions);
+  if (partitions == 0 || partitions == kRecreatedPartitions) return {};
+  return fmt::format("only {} of {} partitions of the recreated topic exist", partitions,
+                     kRecreatedPartitions);
 }
 
 SimulationReport Simulation::run() {
@@ -444,6 +469,7 @@ SimulationReport Simulation::run() {
   for (const auto& consumer : consumers_) consumer->start();
   for (const auto& producer : producers_) producer->start();
   for (const auto& member : members_) member->start();
+  for (const auto& client : others_) client->start();
   if (operator_ != nullptr) operator_->start();
   if (recreator_ != nullptr) recreator_->start();
   if (configurer_ != nullptr) configurer_->start();
@@ -468,6 +494,7 @@ SimulationReport Simulation::run() {
   report.events = clock_.steps();
   report.virtual_time = clock_.now();
   for (const auto& host : hosts_) report.boots += host->boots();
+  report.probes = model_.probes();
   report.leaders = model_.leaders().size();
   return report;
 }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "bugs/injected_bugs.h"
+#include "checks/probes.h"
 #include "world/scenario.h"
 
 namespace esc::escsim {
@@ -33,6 +34,7 @@ struct SimulationReport {
   Nanos virtual_time = 0;
   std::uint64_t boots = 0;
   std::uint64_t leaders = 0;
+  Probes probes;
 };
 
 [[nodiscard]] SimulationReport simulate(const SimulationOptions& options);

@@ -505,7 +505,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .mistake = Mistake::at_every_start,
      .features = in_mode(Feature::forced)},
     {.name = "lease_from_answer",
-     .what = "the five-second authorization lease starts at the leader's response instead of the request",
+     .what = "the five-second catalog lease starts at the leader's response instead of the request",
      .seeds = 60,
      .apply =
          [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::lease_from_response); },
@@ -625,6 +625,7 @@ std::span<const InjectedBug> injected_bugs() {
     std::vector<InjectedBug> bugs(kInjectedBugs.begin(), kInjectedBugs.end());
     std::ranges::copy(injected_scale_bugs(), std::back_inserter(bugs));
     std::ranges::copy(injected_mirror_bugs(), std::back_inserter(bugs));
+    std::ranges::copy(injected_catalog_bugs(), std::back_inserter(bugs));
     return bugs;
   }();
   return all;

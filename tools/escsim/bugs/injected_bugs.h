@@ -21,7 +21,8 @@ enum class Mistake : std::uint8_t {
 
 // The features of a bug stay fixed when ordinary seeds gain new ones, so that the same seeds keep finding it.
 [[nodiscard]] constexpr Features in_mode(Feature mode) {
-  return Features::until(Feature::data_path).with(mode);
+  const bool is_early = mode == Feature::forced || mode == Feature::upgraded || mode == Feature::secured;
+  return Features::until(is_early ? Feature::wide_requests : Feature::data_path).with(mode);
 }
 
 struct InjectedBug {
@@ -66,6 +67,7 @@ inline void switch_on(shard::ShardOptions& options, controller::InjectedBug inje
 // Returns the part of injected_bugs() that concerns moves, splits, catalog followers and the planner.
 [[nodiscard]] std::span<const InjectedBug> injected_scale_bugs();
 [[nodiscard]] std::span<const InjectedBug> injected_mirror_bugs();
+[[nodiscard]] std::span<const InjectedBug> injected_catalog_bugs();
 // Null: there is none of that name.
 [[nodiscard]] const InjectedBug* injected_bug_named(std::string_view name);
 // Returns true if `reason` is a failure that the injected bug is expected to cause. A timeout does not count

@@ -84,7 +84,7 @@ constexpr std::array kInjectedScaleBugs = std::to_array<InjectedBug>({
         "placement_alone_deletes", "a node deletes its replica as soon as a move begins", 30,
         "in which it is a voter"),
     of_moves<replica::InjectedBug::new_leader_does_not_ask>(
-        "new_leader_does_not_ask", "a new leader changes the members without checking its placement", 200,
+        "new_leader_does_not_ask", "a new leader changes the members without checking its placement", 400,
         "by an outdated placement", move_with_outdated_catalogs),
     of_moves<replica::InjectedBug::old_report_deletes>(
         "old_report_deletes", "a node deletes a replica that was added after the last recorded members", 30,

@@ -103,6 +103,17 @@ void Model::check_voters(RaftGroupId group) {
   }
 }
 
+Fence Model::committed_fence(RaftGroupId group, Index commit, Fence fence, NodeId node) {
+  std::map<Fence, Index>& fences = fences_[group];
+  fences.try_emplace(fence, commit);
+  const auto reached = [commit](const auto& each) { return each.second <= commit; };
+  const auto found = std::find_if(fences.rbegin(), fences.rend(), reached);
+  const Fence wanted = found == fences.rend() ? Fence(0) : found->first;
+  if (fence < wanted)
+    fail(fmt::format("node {} has lost the fence of Raft group {}", node.value(), group.value()));
+  return wanted;
+}
+
 Index Model::newest_placement(RaftGroupId group, Index since) {
   Index& newest = moves_[group].placement;
   return newest = std::max(newest, since);
@@ -253,6 +264,7 @@ void Model::offset_committed(std::int32_t partition, std::int64_t offset, std::i
 void Model::offset_read(std::int32_t partition, std::int64_t offset, std::int64_t floor) {
   if (offset >= floor) return;
   if (in_doubt_.contains({partition, offset})) {
+    probes_.hit(Probe::late_offset_commit);
     floors_[partition] = offset;
     return;
   }
@@ -287,71 +299,102 @@ void Model::check_final(const std::vector<std::int64_t>& ends) {
     check_partition(static_cast<std::int32_t>(index), ends[index]);
 }
 
-// --- the topic that comes and goes ---
+// --- the recreated topic ---
 
 std::int32_t Model::number_of(const replica::PartitionIdentity& partition) {
   const auto [owner, fresh] = owners_of_ids_.emplace(partition.id, partition.topic_id);
   if (!fresh && owner->second != partition.topic_id)
     fail(fmt::format("partition id {} is used for two topics", partition.id.value()));
-  if (partition.topic != kPassingTopic) return partition.index;
-  const auto next = static_cast<std::int32_t>(passing_.size() + 1) * kPartitionsPerTopic;
-  return passing_.emplace(partition.topic_id, next).first->second + partition.index;
+  if (partition.topic != kRecreatedTopic) return partition.index;
+  return static_cast<std::int32_t>(generation_of(partition.topic_id)) * kPartitionsPerTopic + partition.index;
+}
+
+std::size_t Model::generation_of(const TopicId& topic) {
+  const auto [found, fresh] =
+      generations_.emplace(topic, static_cast<std::int32_t>(generations_.size() + 1) * kPartitionsPerTopic);
+  if (fresh && !has_fences()) unfenced_ = generations_.size();
+  return static_cast<std::size_t>(found->second / kPartitionsPerTopic);
+}
+
+void Model::recreated_topic_is(const std::optional<TopicId>& topic) {
+  ended_ = topic ? generation_of(*topic) - 1 : generations_.size();
 }
 
 void Model::created(const TopicId& topic) {
-  if (!created_.emplace(topic, true).second) fail("a topic was created under the id of an earlier one");
+  if (!created_.insert(topic).second) fail("a topic was created under the id of an earlier one");
+  created_generation_ = generation_of(topic);
+  deleted(created_generation_ - 1);
 }
 
-void Model::acknowledged_passing(std::int32_t index, std::int64_t base_offset,
-                                 const std::vector<std::uint64_t>& numbers) {
+bool Model::is_fenced(std::size_t generation) {
+  if (generation <= unfenced_) probes_.hit(Probe::unfenced_deletion);
+  return generation > unfenced_;
+}
+
+void Model::acknowledged_recreated(std::int32_t index, std::int64_t base_offset,
+                                   const std::vector<std::uint64_t>& numbers, std::size_t deleted) {
+  if (deleted > unfenced_) probes_.hit(Probe::write_after_deletion);
   for (std::size_t i = 0; i < numbers.size(); ++i) {
     const auto found = places_.find(numbers[i]);
     const std::int64_t offset = base_offset + static_cast<std::int64_t>(i);
-    // Nobody has shown it: committed in the very turn in which the partition was deleted.
-    if (found == places_.end()) continue;
+    // A leader may commit a batch and the deletion of its partition between two observations.
+    if (found == places_.end() && (ended_ > deleted || unfenced_ > 0)) {
+      probes_.hit(Probe::record_before_deletion);
+      continue;
+    }
+    const auto generation = found == places_.end()
+                                ? deleted
+                                : static_cast<std::size_t>(found->second.partition / kPartitionsPerTopic);
+    if (found == places_.end() || (generation <= deleted && is_fenced(generation))) {
+      return fail(
+          fmt::format("record {} is acknowledged in generation {} of the recreated topic, but was sent after "
+                      "its deletion was acknowledged",
+                      numbers[i], generation));
+    }
     if (found->second.partition < kPartitionsPerTopic ||
         found->second.partition % kPartitionsPerTopic != index || found->second.offset != offset) {
       return fail(fmt::format(
-          "record {} was acknowledged at offset {} of partition {} of the temporary topic, and is not there",
+          "record {} was acknowledged at offset {} of partition {} of the recreated topic, and is not there",
           numbers[i], offset, index));
     }
     acknowledged(found->second.partition, offset, numbers[i]);
   }
 }
 
-std::size_t Model::fetched_passing(const std::optional<TopicId>& live, std::int32_t index,
-                                   const wire::BatchView& batch) {
-  const std::optional<std::int32_t> partition = find_passing(live, index, batch);
-  if (!partition) return newest_generation();
-  add(*partition, batch, "a consumer of the temporary topic");
-  return static_cast<std::size_t>(*partition / kPartitionsPerTopic);
+void Model::fetched_recreated(const std::optional<TopicId>& live, std::int32_t index,
+                              const wire::BatchView& batch) {
+  const std::optional<std::int32_t> partition = find_recreated(live, index, batch);
+  if (!partition) return probes_.hit(Probe::unobserved_batch);
+  add(*partition, batch, "a consumer of the recreated topic");
 }
 
-std::optional<std::int32_t> Model::find_passing(const std::optional<TopicId>& live, std::int32_t index,
-                                                const wire::BatchView& batch) {
+std::optional<std::int32_t> Model::find_recreated(const std::optional<TopicId>& live, std::int32_t index,
+                                                  const wire::BatchView& batch) {
   std::vector<std::uint64_t> numbers;
   if (live) {
-    if (const auto known = passing_.find(*live); known != passing_.end()) return known->second + index;
+    if (const auto known = generations_.find(*live); known != generations_.end())
+      return known->second + index;
     fail("a topic is served that no node has shown");
   } else if (!read_numbers(batch, numbers)) {
-    fail("a damaged batch of the temporary topic is served");
+    fail("a damaged batch of the recreated topic is served");
   } else if (const auto found = places_.find(numbers.front()); found != places_.end()) {
     const std::int32_t partition = found->second.partition;
     if (partition >= kPartitionsPerTopic && partition % kPartitionsPerTopic == index) return partition;
-    fail(fmt::format("record {} is served in partition {} of the temporary topic", numbers.front(), index));
+    fail(fmt::format("record {} is served in partition {} of the recreated topic", numbers.front(), index));
   }
   return std::nullopt;
 }
 
-void Model::check_passing(const std::optional<TopicId>& live, const std::vector<std::int64_t>& ends) {
+void Model::check_recreated(const std::optional<TopicId>& live, const std::vector<std::int64_t>& ends) {
   if (failed() || !live) return;
-  const auto known = passing_.find(*live);
-  if (known == passing_.end()) return fail("the temporary topic exists, but no node has a partition of it");
+  const auto known = generations_.find(*live);
+  if (known == generations_.end())
+    return fail("the recreated topic exists, but no node has a partition of it");
   for (const auto& [number, place] : acknowledged_) {
     const std::int32_t index = place.partition - known->second;
     if (index < 0 || index >= kPartitionsPerTopic) continue;
     if (place.offset >= ends[static_cast<std::size_t>(index)])
-      return fail(fmt::format("record {} was acknowledged at offset {} of the temporary topic, and is lost",
+      return fail(fmt::format("record {} was acknowledged at offset {} of the recreated topic, and is lost",
                               number, place.offset));
   }
   for (std::size_t index = 0; index < ends.size(); ++index)

@@ -13,16 +13,19 @@
 #include <vector>
 
 #include "esc/base/bytes.h"
+#include "esc/base/feature_level.h"
+#include "esc/base/fence.h"
 #include "esc/base/ids.h"
 #include "esc/raft/configuration.h"
 #include "esc/raft/term_runs.h"
 #include "esc/replica/partition.h"
 #include "esc/wire/record_batch.h"
+#include "probes.h"
 
 namespace esc::escsim {
 
-// The model numbers partitions: those of the topic that stays by their index, those of every life of the
-// topic that comes and goes from the next multiple of this on.
+// The model numbers the partitions of kTopic by their index. Those of generation g of kRecreatedTopic begin
+// at g times this value.
 inline constexpr std::int32_t kPartitionsPerTopic = 16;
 
 class Model {
@@ -62,6 +65,11 @@ class Model {
   }
   // Returns the highest Placement::since that was passed for the Raft group.
   [[nodiscard]] Index newest_placement(RaftGroupId group, Index since);
+  // Checks the fence that a replica has at its commit index, and returns the one that it must have.
+  Fence committed_fence(RaftGroupId group, Index commit, Fence fence, NodeId node);
+  // Reports the feature level of a replica of Raft group 0.
+  void reached_level(FeatureLevel level) { level_ = std::max(level_, level); }
+  [[nodiscard]] bool has_fences() const { return level_ >= kLevelOfFences; }
   // A committed batch, as it is stored and served.
   void committed_batch(std::int32_t partition, const wire::BatchView& batch, const std::string& who);
   void set_high_watermark(NodeId node, std::int32_t partition, std::int64_t offset) {
@@ -79,19 +87,29 @@ class Model {
   // A batch that a consumer fetched while it expected `offset`.
   void fetched(std::int32_t partition, const wire::BatchView& batch);
 
-  // --- what the client of the topic that comes and goes learns; partitions by their index ---
+  // --- the recreated topic, with partitions by their index ---
+  // Each creation begins a generation. The first generation is 1.
+  [[nodiscard]] std::size_t newest_generation() const { return generations_.size(); }
+  // Takes the id of the topic in the newest catalog of any node.
+  void recreated_topic_is(const std::optional<TopicId>& topic);
+  // These two report acknowledged changes. `generation` is newest_generation() when the deletion was sent.
   void created(const TopicId& topic);
-  void acknowledged_passing(std::int32_t index, std::int64_t base_offset,
-                            const std::vector<std::uint64_t>& numbers);
-  // Each creation of the temporary topic begins a generation. The first generation is 1.
-  [[nodiscard]] std::size_t newest_generation() const { return passing_.size(); }
-  // Checks a batch of any generation, or of the topic `live`, and returns the generation of the batch. An
-  // unknown batch counts as part of the newest one.
-  std::size_t fetched_passing(const std::optional<TopicId>& live, std::int32_t index,
-                              const wire::BatchView& batch);
+  void deleted(std::size_t generation) { deleted_ = std::max(deleted_, generation); }
+  // These two return the highest generation whose creation or deletion was acknowledged.
+  [[nodiscard]] std::size_t created_generation() const { return created_generation_; }
+  [[nodiscard]] std::size_t deleted_generations() const { return deleted_; }
+  // Returns true if the guarantees of feature level 5 cover the deletion of that generation, and otherwise
+  // counts the tolerance.
+  [[nodiscard]] bool is_fenced(std::size_t generation);
+  // `deleted` is deleted_generations() when the records were sent.
+  void acknowledged_recreated(std::int32_t index, std::int64_t base_offset,
+                              const std::vector<std::uint64_t>& numbers, std::size_t deleted);
+  // Checks a batch of any generation, or of the topic `live`.
+  void fetched_recreated(const std::optional<TopicId>& live, std::int32_t index,
+                         const wire::BatchView& batch);
   // The topic that there is in the end, if any, was read up to these offsets: it begins at 0, and what was
   // acknowledged in it is there.
-  void check_passing(const std::optional<TopicId>& live, const std::vector<std::int64_t>& ends);
+  void check_recreated(const std::optional<TopicId>& live, const std::vector<std::int64_t>& ends);
 
   // --- what members of the consumer group learn ---
   // An assignment was handed out.
@@ -111,6 +129,7 @@ class Model {
   void fail(std::string reason) {
     if (failure_.empty()) failure_ = std::move(reason);
   }
+  [[nodiscard]] Probes& probes() { return probes_; }
   [[nodiscard]] bool failed() const { return !failure_.empty(); }
   [[nodiscard]] const std::string& failure() const { return failure_; }
   [[nodiscard]] std::uint64_t acknowledgements() const { return acknowledgements_; }
@@ -139,13 +158,18 @@ class Model {
   [[nodiscard]] bool read_numbers(const wire::BatchView& batch, std::vector<std::uint64_t>& numbers);
   // Returns the partition that holds a batch of the temporary topic. The result is nullopt after a failure,
   // and for a batch that was committed while its node started.
-  [[nodiscard]] std::optional<std::int32_t> find_passing(const std::optional<TopicId>& live,
-                                                         std::int32_t index, const wire::BatchView& batch);
+  [[nodiscard]] std::optional<std::int32_t> find_recreated(const std::optional<TopicId>& live,
+                                                           std::int32_t index, const wire::BatchView& batch);
   void add(std::int32_t partition, const wire::BatchView& batch, const std::string& who);
   void check_partition(std::int32_t partition, std::int64_t end);
   void check_voters(RaftGroupId group);
+  std::size_t generation_of(const TopicId& topic);
 
   std::string failure_;
+  Probes probes_;
+  FeatureLevel level_;
+  std::map<RaftGroupId, std::map<Fence, Index>>
+      fences_;  // with the commit index at which each was first seen
   struct Entry {
     Term term;
     NodeId node;  // who showed it first
@@ -164,9 +188,13 @@ class Model {
   std::map<RaftGroupId, Moves> moves_;
   std::map<std::int32_t, Batches> partitions_;
   std::map<std::pair<NodeId, std::int32_t>, std::int64_t> high_watermarks_;
-  std::map<TopicId, std::int32_t> passing_;  // the number of the topic's first partition
+  std::map<TopicId, std::int32_t> generations_;  // the number of each one's first partition
+  std::size_t unfenced_ = 0;                     // the generations that began below feature level 5
+  std::size_t ended_ = 0;                        // the generations that the newest catalog no longer has
+  std::size_t deleted_ = 0;
+  std::size_t created_generation_ = 0;
   std::map<PartitionId, TopicId> owners_of_ids_;
-  std::map<TopicId, bool> created_;
+  std::set<TopicId> created_;
   std::unordered_map<std::uint64_t, Fate> sent_;     // never iterated
   std::unordered_map<std::uint64_t, Place> places_;  // of committed records; never iterated
   std::map<std::int64_t, std::string> producer_ids_;

@@ -42,13 +42,50 @@ void Observer::process_started() {
 // The observer also looks at a node that has just failed, because its last acknowledgments are on their way.
 void Observer::after_step(std::uint32_t core) {
   shard::Shard& shard = *host_.shards()[core];
-  for (const auto& group : shard.groups()) observe_group(shard, *group);
+  for (const auto& group : shard.groups()) {
+    if (world_.scenario.cleanup_changes) observe_cleanup(*group);
+    observe_group(shard, *group);
+  }
   observe_closed_replicas();
   if (core == 0) observe_catalog();
-  if (core == 0 && world_.scenario.secured) observe_lease();
+  if (core == 0) observe_lease();
   // Raft would hide the loss of messages.
   if (shard.datagram_metrics().broken.value() > 0)
     world_.model.fail(fmt::format("{} received invalid data on a link with a datagram path", host_.name()));
+}
+
+Stages Observer::probe() {
+  Stages stages;
+  const auto note = [&stages](Stage stage, bool active) {
+    if (active) stages.set(std::to_underlying(stage));
+  };
+  const auto hit = [this](Probe probe, bool reached) {
+    if (reached) world_.model.probes().hit(probe);
+  };
+  if (!host_.running() || host_.starting()) return stages;
+  for (const auto& shard : host_.shards()) {
+    for (const auto& group : shard->groups()) {
+      const raft::Core& core = group->core();
+      note(Stage::election, core.term() > Term(0) && core.leader() == NodeId(0));
+      note(Stage::snapshot,
+           std::ranges::count(core.peers(), raft::ProgressState::snapshot, &raft::Progress::state) > 0);
+      note(Stage::membership_change, core.is_leader() && !core.configuration().learners.empty());
+      note(Stage::transaction, std::ranges::any_of(group->partitions(), [](const replica::Partition* each) {
+             return !each->memory().transactions.open.empty();
+           }));
+      note(Stage::move, host_.placement(group->id()).moving());
+      hit(Probe::leader_memory_full, group->stats().busy_rejections > 0);
+      hit(Probe::follower_memory_full, group->stats().appends_dropped > 0);
+      hit(Probe::disk_full, group->accepting() == Errc::no_space);
+      hit(Probe::producer_evicted, group->producers_evicted() > 0);
+      hit(Probe::compaction_pass, group->stats().compaction.passes > 0);
+    }
+  }
+  broker::CoreContext& context = host_.shards().front()->broker().context();
+  note(Stage::deletion, !context.cluster().catalog().deleted_topics().empty());
+  note(Stage::no_lease, context.metrics().cleanup_paused.value() > 0);
+  note(Stage::split, context.cluster().catalog().split() != nullptr);
+  return stages;
 }
 
 raft::Incarnation Observer::incarnation(RaftGroupId id) const {
@@ -104,6 +141,7 @@ void Observer::observe_group(shard::Shard& shard, replica::RaftGroup& group) {
   seen.term = core.term();
   seen.leading = group.leading();
   const bool led_before = core.is_leader() && seen.led == core.term();
+  observe_fence(group, seen);
   observe_members(group, seen);
   observe_log(group);
   const Index commit = group.commit_index();

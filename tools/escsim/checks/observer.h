@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "esc/shard/shard.h"
+#include "probes.h"
 
 namespace esc::escsim {
 
@@ -22,8 +23,11 @@ class Observer {
   void process_started();
   void after_step(std::uint32_t core);
   void process_ended() { seen_.clear(); }
-  // Fails the seed if the node keeps serving although other nodes report a newer catalog. Call it regularly.
-  void check_catalog_lag();
+  // Call these two regularly. The first fails the seed if the node keeps serving although it can reach a node
+  // with a newer catalog. The second records the limits that the node has hit, and returns the stages that it
+  // is in.
+  void check_catalog_lag(const std::vector<std::unique_ptr<Host>>& hosts);
+  [[nodiscard]] Stages probe();
 
   // Returns the incarnation that the replica has shown last, or 0 if it has shown none on this disk.
   [[nodiscard]] raft::Incarnation incarnation(RaftGroupId id) const;
@@ -62,6 +66,8 @@ class Observer {
   void observe_closed_replicas();
   void observe_catalog();
   void observe_lease();
+  void observe_fence(const replica::RaftGroup& group, Seen& seen);
+  void observe_cleanup(const replica::RaftGroup& group);
   void compare_with_promise(const replica::RaftGroup& group);
   void observe_partition(replica::RaftGroup& group, replica::Partition& partition);
 
@@ -72,6 +78,7 @@ class Observer {
   struct Seen {
     Index commit;
     Index core_commit;
+    Fence fence;
     bool leading = false;
     NodeId leader;
     Term term;
@@ -89,7 +96,7 @@ class Observer {
     Index newest_at_boot{};  // on any node
     Index index{};
     bool was_current = false;
-    Index awaited{};  // another node has reported this index
+    Index awaited{};  // a reachable node has had this index
     Nanos awaited_since = 0;
     Nanos lease_until = 0;
   };

@@ -82,16 +82,16 @@ Nanos Client::send_late(Nanos now) {
   return next;
 }
 
-KafkaLink* Client::link_to(std::int32_t node) {
-  auto& link = links_[node];
+KafkaLink* Client::link_to(std::int32_t node, bool spare) {
+  auto& link = links_[spare ? -node : node];
   if (link == nullptr)
     link = std::make_unique<KafkaLink>(*loop_, sim::address_of(static_cast<sim::HostNumber>(node)), port_,
                                        "escsim");
   return link.get();
 }
 
-KafkaLink* Client::any_link() {
-  return link_to(static_cast<std::int32_t>(prng_.between(1, world_.scenario.nodes)));
+std::int32_t Client::any_node() {
+  return static_cast<std::int32_t>(prng_.between(1, world_.scenario.nodes));
 }
 
 std::int32_t Client::leader_of(std::int32_t partition) {

@@ -78,8 +78,10 @@ class Client {
                     std::function<void(bool)> done, std::int32_t partitions = 1);
   // Asks any node about the topic.
   void call_metadata(std::int16_t version, KafkaLink::ResponseHandler answer);
-  [[nodiscard]] KafkaLink* any_link();
-  [[nodiscard]] KafkaLink* link_to(std::int32_t node);
+  [[nodiscard]] std::int32_t any_node();
+  [[nodiscard]] KafkaLink* any_link() { return link_to(any_node()); }
+  // A spare connection is a second one to the same node.
+  [[nodiscard]] KafkaLink* link_to(std::int32_t node, bool spare = false);
   // The next request to each node then uses a new connection.
   void close_links();
   // A request that the network holds up: the client gives up its connection to the node, and `call` uses it
@@ -106,7 +108,7 @@ class Client {
   void ask_metadata();
 
   sim::FileSystem files_;
-  std::map<std::int32_t, std::unique_ptr<KafkaLink>> links_;  // by node
+  std::map<std::int32_t, std::unique_ptr<KafkaLink>> links_;  // by node, negated for a spare one
   std::vector<std::unique_ptr<KafkaLink>> closing_;
   std::vector<Late> late_;
   std::map<std::int32_t, std::int32_t> leaders_;  // partition -> node
@@ -273,8 +275,8 @@ class Consumer final : public Client {
   struct PendingRequest {
     Source source;
     std::vector<Wanted> wanted;
-    std::vector<Wanted> passing;  // of the topic that comes and goes
-    bool passing_first = false;
+    std::vector<Wanted> recreated;  // the partitions of kRecreatedTopic
+    bool recreated_first = false;
     bool elsewhere = false;
     std::uint64_t round = 0;
   };
@@ -285,7 +287,7 @@ class Consumer final : public Client {
   void on_response(const PendingRequest& asked, const ByteView* body);
   void take_all(const PendingRequest& asked, wire::Array<wire::FetchResponse::Topic> responses);
   void take(const PendingRequest& asked, const Wanted& wanted, const wire::FetchResponse::Partition& result);
-  void take_passing(const Wanted& wanted, const wire::FetchResponse::Partition& result);
+  void take_recreated(const Wanted& wanted, const wire::FetchResponse::Partition& result);
   void evaluate(const Source& source, const Wanted& wanted, const wire::FetchResponse::Partition& result);
   // Where the log begins, where it ends, or where a time is; `offset` is the time then.
   void ask_offsets(KafkaLink& link, std::int32_t first);

@@ -103,6 +103,7 @@ void CompactedProducer::check(const Host& host) const {
   for (const auto& [key, value] : table_) {
     const auto there = found.find(key);
     const std::optional<std::string> now = there == found.end() ? std::nullopt : there->second;
+    if (value.in_doubt) world_.model.probes().hit(Probe::unknown_value);
     if (value.in_doubt || now == value.text) continue;
     const auto text = [](const auto& each) { return each ? each->substr(0, 8) : std::string("deleted"); };
     return world_.model.fail(fmt::format("{}: the key {} of the table is {}, not {}", host.name(), key,

@@ -12,7 +12,7 @@ constexpr std::int16_t kFetchVersion = 11;
 constexpr std::int32_t kPartitionBytes = 32 * 1024;
 constexpr std::int32_t kTotalBytes = 64 * 1024;
 constexpr std::int64_t kSmallBytes = 4096;  // of one batch or a few, and less than one
-constexpr std::int64_t kPassingOffsets = 30;
+constexpr std::int64_t kRecreatedOffsets = 30;
 
 using Partition = wire::FetchRequest::Partition;
 using Topic = wire::FetchRequest::Topic;
@@ -81,9 +81,9 @@ Consumer::PendingRequest Consumer::choose(std::int32_t first) {
                                epoch_of(partition), world_.model.high_watermark(node, partition)});
   }
   if (!wide || !world_.scenario.topic_changes || !prng_.chance(1, 4)) return question;
-  question.passing_first = prng_.chance(1, 2);
-  for (std::int32_t index = 0; index < kPassingPartitions; ++index)
-    question.passing.push_back({.partition = index, .offset = prng_.between(0, kPassingOffsets)});
+  question.recreated_first = prng_.chance(1, 2);
+  for (std::int32_t index = 0; index < kRecreatedPartitions; ++index)
+    question.recreated.push_back({.partition = index, .offset = prng_.between(0, kRecreatedOffsets)});
   return question;
 }
 
@@ -93,18 +93,18 @@ void Consumer::ask(PendingRequest question) {
   const bool small = small_parts && prng_.chance(1, 2);
   const auto limit = [&] { return static_cast<std::int32_t>(prng_.between(1, kSmallBytes)); };
   std::vector<Partition> wanted;
-  std::vector<Partition> passing;
+  std::vector<Partition> recreated;
   for (const auto& [from, to] :
-       {std::pair(&question.wanted, &wanted), std::pair(&question.passing, &passing)})
+       {std::pair(&question.wanted, &wanted), std::pair(&question.recreated, &recreated)})
     for (const Wanted& part : *from)
       to->push_back({.partition = part.partition,
                      .current_leader_epoch = part.epoch,
                      .fetch_offset = part.offset,
                      .partition_max_bytes = small_parts ? limit() : kPartitionBytes});
   std::vector<Topic> topics = {{.topic = kTopic, .partitions = wanted}};
-  if (!passing.empty())
-    topics.insert(question.passing_first ? topics.begin() : topics.end(),
-                  {.topic = kPassingTopic, .partitions = passing});
+  if (!recreated.empty())
+    topics.insert(question.recreated_first ? topics.begin() : topics.end(),
+                  {.topic = kRecreatedTopic, .partitions = recreated});
   wire::FetchRequest request;
   request.max_wait_ms = static_cast<std::int32_t>(prng_.between(0, 50));
   request.min_bytes = wide && prng_.chance(1, 4) ? limit() : 1;
@@ -133,15 +133,15 @@ void Consumer::on_response(const PendingRequest& asked, const ByteView* body) {
 }
 
 void Consumer::take_all(const PendingRequest& asked, wire::Array<TopicResponse> responses) {
-  const std::size_t topics = asked.passing.empty() ? 1 : 2;
+  const std::size_t topics = asked.recreated.empty() ? 1 : 2;
   if (responses.size() != topics) return world_.model.fail(name_ + ": malformed Fetch response");
   bool data = false;
   bool behind = false;
   for (std::size_t t = 0; t < topics; ++t) {
-    const bool passing = topics == 2 && (t == 0) == asked.passing_first;
-    const std::vector<Wanted>& wanted = passing ? asked.passing : asked.wanted;
+    const bool recreated = topics == 2 && (t == 0) == asked.recreated_first;
+    const std::vector<Wanted>& wanted = recreated ? asked.recreated : asked.wanted;
     const TopicResponse& topic = responses[t];
-    if (topic.topic != (passing ? kPassingTopic : kTopic) ||
+    if (topic.topic != (recreated ? kRecreatedTopic : kTopic) ||
         !std::ranges::equal(wanted, topic.partitions, {}, &Wanted::partition,
                             &wire::FetchResponse::Partition::partition_index))
       return world_.model.fail(name_ + ": the partitions of the response differ from those of the request");
@@ -150,7 +150,7 @@ void Consumer::take_all(const PendingRequest& asked, wire::Array<TopicResponse> 
       data = data || !result.records.bytes.empty();
       behind = behind || (result.error_code == wire::ErrorCode::none && result.preferred_read_replica < 0 &&
                           result.high_watermark > wanted[i].offset);
-      passing ? take_passing(wanted[i], result) : take(asked, wanted[i], result);
+      recreated ? take_recreated(wanted[i], result) : take(asked, wanted[i], result);
     }
   }
   // However low the limits: one batch at least.
@@ -217,12 +217,12 @@ void Consumer::take(const PendingRequest& asked, const Wanted& wanted,
 }
 
 // Accepts batches from any generation of the recreated topic. TopicRecreator checks them more strictly.
-void Consumer::take_passing(const Wanted& wanted, const wire::FetchResponse::Partition& result) {
+void Consumer::take_recreated(const Wanted& wanted, const wire::FetchResponse::Partition& result) {
   wire::BatchIterator batches(result.records.bytes);
   while (const auto batch = batches.next())
-    world_.model.fetched_passing(std::nullopt, wanted.partition, *batch);
+    world_.model.fetched_recreated(std::nullopt, wanted.partition, *batch);
   if (batches.end_reason() != Errc::ok)
-    world_.model.fail(fmt::format("{}: damaged records of the temporary topic were served", name_));
+    world_.model.fail(fmt::format("{}: damaged records of the recreated topic were served", name_));
 }
 
 }  // namespace esc::escsim

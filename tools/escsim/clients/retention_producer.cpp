@@ -12,16 +12,18 @@ namespace {
 using wire::ErrorCode;
 
 constexpr std::int16_t kStartVersion = 5;
-constexpr Nanos kDiaryRetry = 30 * kMillisecond;
+constexpr Nanos kExpiryRetry = 30 * kMillisecond;
 constexpr Nanos kLookEvery = 80 * kMillisecond;
 // A clock reading from another node can be as old as the longest message delay.
 constexpr WallMs kLateMs = 3000;
+// docs/guarantees.md: "One wrong clock does not expire data early". The correct clocks drift by 500 ppm.
+constexpr WallMs kDriftMs = 100;
 
 }  // namespace
 
 RetentionProducer::RetentionProducer(World& world, std::uint32_t host_number, std::string name, Prng prng)
     : Sender(world, host_number, std::move(name), prng) {
-  topic_ = kDiary;
+  topic_ = kExpiringTopic;
 }
 
 Nanos RetentionProducer::work(Nanos now) {
@@ -52,7 +54,7 @@ void RetentionProducer::create() {
   create_topic(configs, [this](bool exists) {
     asking_ = false;
     created_ = exists;
-    next_ = loop_->now() + kDiaryRetry;
+    next_ = loop_->now() + kExpiryRetry;
   });
 }
 
@@ -75,14 +77,14 @@ void RetentionProducer::on_written(Nanos sent, const ByteView* body) {
       world_.model.fail(name_ +
                         ": a record with a correct timestamp was rejected with INVALID_TIMESTAMP (32)");
     forget_leaders();
-    next_ = loop_->now() + kDiaryRetry;
+    next_ = loop_->now() + kExpiryRetry;
     return;
   }
   ++acknowledged_;
-  entries_.push_back({result->base_offset, sent});
-  if (!world_.scenario.append_time) return;
   const WallMs now_ms = loop_->wall_ms();
   const WallMs sent_ms = now_ms - (loop_->now() - sent) / kMillisecond;
+  entries_.push_back({result->base_offset, world_.scenario.append_time ? result->append_time : sent_ms});
+  if (!world_.scenario.append_time) return;
   if (result->append_time < sent_ms - kLateMs || result->append_time > now_ms + kLateMs) {
     world_.model.fail(
         fmt::format("{}: the append time of the record at offset {} differs from its send time by {} ms",
@@ -113,8 +115,8 @@ void RetentionProducer::on_start(std::int64_t start) {
   while (!entries_.empty() && entries_.front().offset < start) {
     const Entry gone = entries_.front();
     entries_.pop_front();
-    const Nanos age = loop_->now() - gone.sent;
-    if (age >= world_.scenario.expires_after - kLateMs * kMillisecond) continue;
+    const Nanos age = (loop_->wall_ms() - gone.timestamp) * kMillisecond;
+    if (age >= world_.scenario.expires_after - kDriftMs * kMillisecond) continue;
     return world_.model.fail(fmt::format("{}: the record at offset {} was deleted after {} ms instead of {}",
                                          name_, gone.offset, age / kMillisecond,
                                          world_.scenario.expires_after / kMillisecond));

@@ -19,7 +19,7 @@ class RetentionProducer final : public Sender {
  private:
   struct Entry {
     std::int64_t offset = 0;
-    Nanos sent = 0;
+    WallMs timestamp = 0;
   };
   Nanos work(Nanos now) override;
   void create();

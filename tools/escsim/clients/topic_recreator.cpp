@@ -18,10 +18,10 @@ using wire::ErrorCode;
 constexpr std::int16_t kCreateVersion = 7;
 constexpr std::int16_t kDeleteVersion = 5;  // by name
 constexpr std::int16_t kMetadataByIdVersion = 12;
-constexpr std::int16_t kTenantFetchVersion = 11;
+constexpr std::int16_t kRecreatorFetchVersion = 11;
 constexpr std::int16_t kTrimVersion = 2;
-constexpr Nanos kTenantRetry = 20 * kMillisecond;
-constexpr Nanos kTenantLost = 3 * kSecond;  // what has not come true by then never will
+constexpr Nanos kRecreatorRetry = 20 * kMillisecond;
+constexpr Nanos kRecreatorLost = 3 * kSecond;  // what has not come true by then never will
 
 // What a client may be told by a topic that is deleted under it, or by a leader that is no more.
 bool is_expected(ErrorCode code) {
@@ -43,17 +43,16 @@ TopicRecreator::TopicRecreator(World& world, std::uint32_t host_number, std::str
                                std::uint64_t first_number)
     : Sender(world, host_number, std::move(name), prng),
       next_number_(first_number),
-      positions_(kPassingPartitions, 0),
-      trims_asked_(kPassingPartitions, 0),
-      trimmed_(kPassingPartitions),
-      generations_read_(kPassingPartitions, 0),
-      watermarks_(kPassingPartitions, -1) {
-  topic_ = kPassingTopic;
+      positions_(kRecreatedPartitions, 0),
+      trims_asked_(kRecreatedPartitions, 0),
+      trimmed_(kRecreatedPartitions),
+      watermarks_(kRecreatedPartitions, -1) {
+  topic_ = kRecreatedTopic;
 }
 
 bool TopicRecreator::quiet() const {
   return stopping() && step_ == Step::use && !asking_ && !fetching_ && in_flight_ == 0 &&
-         (lost_at_ == 0 || loop_->now() > lost_at_ + kTenantLost);
+         (lost_at_ == 0 || loop_->now() > lost_at_ + kRecreatorLost);
 }
 
 Nanos TopicRecreator::work(Nanos now) {
@@ -76,7 +75,7 @@ Nanos TopicRecreator::use(Nanos now) {
     return now;
   }
   if (now < next_send_) return next_send_;
-  const auto partition = static_cast<std::int32_t>(prng_.below(kPassingPartitions));
+  const auto partition = static_cast<std::int32_t>(prng_.below(kRecreatedPartitions));
   next_send_ = now + prng_.between(1, 40) * kMillisecond;
   if (leader_link(partition) == nullptr) return next_send_;
   if (step_ == Step::use && in_flight_ < world_.scenario.in_flight) produce(partition);
@@ -91,11 +90,14 @@ void TopicRecreator::changed(ErrorCode code, ErrorCode already, Step next) {
   world_.trace.event(name_, "{}: {}", step_ == Step::create ? "creates its topic" : "deletes its topic",
                      wire::to_string(code));
   if (code != ErrorCode::none && code != already) return;
-  const bool may_be_late = lost_at_ != 0 && loop_->now() <= lost_at_ + kTenantLost;
+  const bool may_be_late = lost_at_ != 0 && loop_->now() <= lost_at_ + kRecreatorLost;
   if (code == already && !in_doubt_ && !may_be_late)
     world_.model.fail(fmt::format("{}: received {}, although no other client changes its topic", name_,
                                   wire::to_string(code)));
-  in_doubt_ = false;
+  if (code == already && !in_doubt_) world_.model.probes().hit(Probe::late_topic_change);
+  // A creation may wait in the controller for as long as this change did.
+  if (std::exchange(in_doubt_, false)) lost_at_ = loop_->now();
+  generation_ = world_.model.newest_generation();
   ++changes_;
   step_ = next;
   forget_leaders();
@@ -114,7 +116,7 @@ void TopicRecreator::create() {
   asking_ = true;
   wire::CreateTopicsRequest::Topic topics[] = {{}};
   topics[0].name = topic_;
-  topics[0].num_partitions = kPassingPartitions;
+  topics[0].num_partitions = kRecreatedPartitions;
   topics[0].replication_factor = -1;
   topics[0].configs = {&kAnyClock, 1};
   wire::CreateTopicsRequest request;
@@ -122,7 +124,7 @@ void TopicRecreator::create() {
   request.timeout_ms = 1000;
   any_link()->call(request, kCreateVersion, kCallTimeout, [this](const ByteView* body) {
     asking_ = false;
-    next_ = loop_->now() + kTenantRetry;
+    next_ = loop_->now() + kRecreatorRetry;
     if (body == nullptr) return lose();
     const Reply<wire::CreateTopicsResponse> answer(*body, kCreateVersion);
     if (!answer || answer->topics.size() != 1)
@@ -140,18 +142,22 @@ void TopicRecreator::remove() {
   wire::DeleteTopicsRequest request;
   request.topic_names = names;
   request.timeout_ms = 1000;
-  any_link()->call(request, kDeleteVersion, kCallTimeout, [this](const ByteView* body) {
-    asking_ = false;
-    next_ = loop_->now() + kTenantRetry;
-    if (body == nullptr) return lose();
-    const Reply<wire::DeleteTopicsResponse> answer(*body, kDeleteVersion);
-    if (!answer || answer->responses.size() != 1)
-      return world_.model.fail(name_ + ": malformed DeleteTopics response");
-    const ErrorCode code = answer->responses[0].error_code;
-    if (code == ErrorCode::request_timed_out) lose();
-    // A stopped tenant has its last topic deleted or leaves it, as the moment has it.
-    changed(code, ErrorCode::unknown_topic_or_partition, stopping() ? Step::use : Step::create);
-  });
+  any_link()->call(request, kDeleteVersion, kCallTimeout,
+                   [this, generation = world_.model.newest_generation()](const ByteView* body) {
+                     asking_ = false;
+                     next_ = loop_->now() + kRecreatorRetry;
+                     if (body == nullptr) return lose();
+                     const Reply<wire::DeleteTopicsResponse> answer(*body, kDeleteVersion);
+                     if (!answer || answer->responses.size() != 1)
+                       return world_.model.fail(name_ + ": malformed DeleteTopics response");
+                     const ErrorCode code = answer->responses[0].error_code;
+                     if (code == ErrorCode::request_timed_out) lose();
+                     if (code == ErrorCode::none || code == ErrorCode::unknown_topic_or_partition)
+                       world_.model.deleted(generation);
+                     // A seed ends with or without the topic, depending on when the client stops.
+                     changed(code, ErrorCode::unknown_topic_or_partition,
+                             stopping() ? Step::use : Step::create);
+                   });
 }
 
 void TopicRecreator::begin_audit() {
@@ -166,7 +172,7 @@ void TopicRecreator::identify() {
   asking_ = true;
   call_metadata(kMetadataByIdVersion, [this](const ByteView* body) {
     asking_ = false;
-    next_ = loop_->now() + kTenantRetry;
+    next_ = loop_->now() + kRecreatorRetry;
     if (body == nullptr) return;
     const Reply<wire::MetadataResponse> answer(*body, kMetadataByIdVersion);
     if (!answer || answer->topics.size() != 1) return world_.model.fail(name_ + ": malformed metadata");
@@ -187,7 +193,7 @@ bool TopicRecreator::audited() const {
 }
 
 void TopicRecreator::report() const {
-  world_.model.check_passing(id_ ? std::optional(id_->bytes) : std::nullopt, positions_);
+  world_.model.check_recreated(id_ ? std::optional(id_->bytes) : std::nullopt, positions_);
 }
 
 // --- its records ---
@@ -195,23 +201,25 @@ void TopicRecreator::report() const {
 void TopicRecreator::produce(std::int32_t partition) {
   Batch batch = make_batch(next_number_, {});
   ++in_flight_;
-  send(partition, batch.bytes, [this, partition, numbers = std::move(batch.numbers)](const ByteView* body) {
-    --in_flight_;
-    const auto result = body == nullptr ? std::nullopt : outcome(*body);
-    if (!result) return;
-    if (result->code == ErrorCode::none) {
-      acknowledged_ += numbers.size();
-      world_.trace.fold(numbers.front(), static_cast<std::uint64_t>(result->base_offset));
-      world_.trace.note(name_, "partition {}: records {}..{} acknowledged at offset {}", partition,
-                        numbers.front(), numbers.back(), result->base_offset);
-      return world_.model.acknowledged_passing(partition, result->base_offset, numbers);
-    }
-    world_.trace.event(name_, "partition {}: records {}.. rejected: {}", partition, numbers.front(),
-                       wire::to_string(result->code));
-    if (!is_expected(result->code))
-      world_.model.fail(fmt::format("{}: a producer received {}", name_, wire::to_string(result->code)));
-    forget_leaders();
-  });
+  send(partition, batch.bytes,
+       [this, partition, numbers = std::move(batch.numbers),
+        deleted = world_.model.deleted_generations()](const ByteView* body) {
+         --in_flight_;
+         const auto result = body == nullptr ? std::nullopt : outcome(*body);
+         if (!result) return;
+         if (result->code == ErrorCode::none) {
+           acknowledged_ += numbers.size();
+           world_.trace.fold(numbers.front(), static_cast<std::uint64_t>(result->base_offset));
+           world_.trace.note(name_, "partition {}: records {}..{} acknowledged at offset {}", partition,
+                             numbers.front(), numbers.back(), result->base_offset);
+           return world_.model.acknowledged_recreated(partition, result->base_offset, numbers, deleted);
+         }
+         world_.trace.event(name_, "partition {}: records {}.. rejected: {}", partition, numbers.front(),
+                            wire::to_string(result->code));
+         if (!is_expected(result->code))
+           world_.model.fail(fmt::format("{}: a producer received {}", name_, wire::to_string(result->code)));
+         forget_leaders();
+       });
 }
 
 // A part of what it has read is deleted.
@@ -226,7 +234,7 @@ void TopicRecreator::trim(std::int32_t partition) {
   request.timeout_ms = 1000;
   // What is on its way may meet the topic's next life.
   trims_asked_[at] = std::max(trims_asked_[at], offset);
-  const auto answered = [this, partition, sent = Trim{generations_read_[at], offset},
+  const auto answered = [this, partition, sent = Trim{generation_, offset},
                          changes = changes_](const ByteView* body) {
     if (changes == changes_) on_trimmed(partition, sent, body);
   };
@@ -244,9 +252,18 @@ void TopicRecreator::on_trimmed(std::int32_t partition, Trim trim, const ByteVie
   trimmed = std::max(trimmed, trim);
 }
 
+// Returns true if no late request has created the topic again, and no leader can still have an earlier
+// generation.
+bool TopicRecreator::is_only_generation(std::size_t generation) const {
+  if (generation == world_.model.newest_generation())
+    return generation <= 1 || world_.model.is_fenced(generation - 1);
+  world_.model.probes().hit(Probe::late_topic_change);
+  return false;
+}
+
 bool TopicRecreator::evaluate_start(std::int32_t partition, std::int64_t start, Trim floor) {
   const std::int64_t asked = trims_asked_[static_cast<std::size_t>(partition)];
-  if (floor.generation < world_.model.newest_generation()) floor.offset = 0;
+  if (floor.offset > 0 && !is_only_generation(floor.generation)) floor.offset = 0;
   if (start < floor.offset)
     world_.model.fail(
         fmt::format("{}: partition {}: records below offset {} were deleted, and are back: it begins at {}",
@@ -271,7 +288,7 @@ void TopicRecreator::fetch(std::int32_t partition) {
   request.max_bytes = 64 * 1024;
   request.topics = topics;
   fetching_ = true;
-  leader_link(partition)->call(request, kTenantFetchVersion, kCallTimeout,
+  leader_link(partition)->call(request, kRecreatorFetchVersion, kCallTimeout,
                                [this, partition, changes = changes_, step = step_,
                                 floor = trimmed_[static_cast<std::size_t>(partition)]](const ByteView* body) {
                                  fetching_ = false;
@@ -284,7 +301,7 @@ void TopicRecreator::fetch(std::int32_t partition) {
 
 void TopicRecreator::on_fetched(std::int32_t partition, Trim floor, const ByteView* body) {
   if (body == nullptr) return;
-  const Reply<wire::FetchResponse> answer(*body, kTenantFetchVersion);
+  const Reply<wire::FetchResponse> answer(*body, kRecreatorFetchVersion);
   if (!answer || answer->responses.size() != 1 || answer->responses[0].partitions.size() != 1)
     return world_.model.fail(name_ + ": malformed Fetch response");
   const auto& result = answer->responses[0].partitions[0];
@@ -297,8 +314,9 @@ void TopicRecreator::on_fetched(std::int32_t partition, Trim floor, const ByteVi
   if (result.error_code != ErrorCode::none) {
     world_.trace.event(name_, "partition {} offset {}: {}", partition, position,
                        wire::to_string(result.error_code));
-    // A node that does not know yet of the new topic has shown the old one, and deleted records of that.
-    const bool beyond = result.error_code == ErrorCode::offset_out_of_range && step_ == Step::use;
+    // The position may belong to another generation.
+    const bool beyond = result.error_code == ErrorCode::offset_out_of_range && step_ == Step::use &&
+                        !is_only_generation(generation_);
     if (!beyond && !is_expected(result.error_code))
       world_.model.fail(fmt::format("{}: a consumer received {}", name_, wire::to_string(result.error_code)));
     if (beyond) {
@@ -323,8 +341,7 @@ void TopicRecreator::take(std::int32_t partition, ByteView records) {
       return world_.model.fail(fmt::format("{}: partition {}: requested offset {}, received {}", name_,
                                            partition, position, batch->base_offset()));
     }
-    generations_read_[static_cast<std::size_t>(partition)] =
-        world_.model.fetched_passing(id, partition, *batch);
+    world_.model.fetched_recreated(id, partition, *batch);
     position = batch->next_offset();
   }
   if (batches.end_reason() == Errc::corruption)

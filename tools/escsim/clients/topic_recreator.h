@@ -26,13 +26,13 @@ class TopicRecreator final : public Sender {
 
  private:
   enum class Step : std::uint8_t { create, use, remove, identify, audit };
-  // A DeleteRecords request. A node with outdated metadata serves the deleted topic and applies the request
-  // to that topic, so the request holds only for the generation that the client had last read.
+  // A DeleteRecords request, with the generation that the topic had when it was sent.
   struct Trim {
     std::size_t generation = 0;
     std::int64_t offset = 0;
     auto operator<=>(const Trim&) const = default;
   };
+  [[nodiscard]] bool is_only_generation(std::size_t generation) const;
   Nanos work(Nanos now) override;
   [[nodiscard]] Nanos use(Nanos now);
   void lose();
@@ -52,6 +52,7 @@ class TopicRecreator final : public Sender {
   Step step_ = Step::create;
   bool asking_ = false;  // for a change of the topic, or which one it is
   bool fetching_ = false;
+  std::size_t generation_ = 0;  // the newest one at the last acknowledged change
   Nanos next_ = 0;
   Nanos next_send_ = 0;
   Nanos lost_at_ = 0;      // the answer to a change: it may come true later
@@ -63,7 +64,6 @@ class TopicRecreator final : public Sender {
   // Where the log may begin at most, and at least: what was asked to be deleted, and what was answered.
   std::vector<std::int64_t> trims_asked_;
   std::vector<Trim> trimmed_;
-  std::vector<std::size_t> generations_read_;  // of the last batch of each partition
   // The state of the audit step.
   std::optional<wire::Uuid> id_;  // none: there is no topic
   bool identified_ = false;

@@ -26,37 +26,58 @@ void Faults::begin() {
   active_ = true;
   const Scenario& s = world_.scenario;
   if (s.forced_after > 0) force_at_ = world_.clock.now() + s.forced_after;
-  every(s.crash_every, &Faults::kill);
-  every(s.power_every, &Faults::cut_power);
-  every(s.stop_every, &Faults::terminate);
-  every(s.pause_every, &Faults::pause);
-  every(s.partition_every, &Faults::partition);
-  every(s.reset_every, &Faults::reset);
-  every(s.stall_every, &Faults::stall);
-  every(s.eio_every, &Faults::break_disk);
-  every(s.full_every, &Faults::fill_disk);
-  every(s.wall_every, &Faults::shift_wall);
-  every(s.fuse_every, &Faults::fuse);
-  every(s.replace_every, &Faults::replace);
-  every(s.rot_every, &Faults::rot);
-  every(s.renew_every, &Faults::renew);
-  every(s.unreadable_every, &Faults::spoil);
-  every(s.copy_every, &Faults::copy);
-  every(s.all_full_every, &Faults::fill_disks);
-  every(s.sever_every, &Faults::sever);
-  every(s.datagram_cut_every, &Faults::cut_datagram_path);
+  every(s.crash_every, &Faults::kill, Fault::kill);
+  every(s.power_every, &Faults::cut_power, Fault::power);
+  every(s.stop_every, &Faults::terminate, Fault::stop);
+  every(s.pause_every, &Faults::pause, Fault::pause);
+  every(s.partition_every, &Faults::partition, Fault::network);
+  every(s.reset_every, &Faults::reset, Fault::network);
+  every(s.stall_every, &Faults::stall, Fault::disk_stall);
+  every(s.eio_every, &Faults::break_disk, Fault::disk_error);
+  every(s.full_every, &Faults::fill_disk, Fault::disk_full);
+  every(s.wall_every, &Faults::shift_wall, Fault::clock);
+  every(s.fuse_every, &Faults::fuse, Fault::kill);
+  every(s.replace_every, &Faults::replace, Fault::data_loss);
+  every(s.rot_every, &Faults::rot, Fault::data_loss);
+  every(s.renew_every, &Faults::renew, Fault::data_loss);
+  every(s.unreadable_every, &Faults::spoil, Fault::disk_error);
+  every(s.copy_every, &Faults::copy, Fault::data_loss);
+  every(s.all_full_every, &Faults::fill_disks, Fault::disk_full);
+  every(s.sever_every, &Faults::sever, Fault::network);
+  every(s.datagram_cut_every, &Faults::cut_datagram_path, Fault::network);
+  every(s.long_cut_every, &Faults::cut_links, Fault::network);
 }
 
-void Faults::every(Nanos mean, Strike strike) {
-  if (mean > 0) again(mean, strike);
+void Faults::every(Nanos mean, Strike strike, Fault fault) {
+  if (mean == 0) return;
+  kinds_.emplace_back(strike, fault);
+  schedule(mean, strike, fault);
 }
 
-void Faults::again(Nanos mean, Strike strike) {
-  world_.clock.schedule(world_.clock.now() + prng_.between(mean / 4, mean * 7 / 4), [this, mean, strike] {
-    if (!active_) return;
-    (this->*strike)();
-    again(mean, strike);
-  });
+void Faults::schedule(Nanos mean, Strike strike, Fault fault) {
+  world_.clock.schedule(world_.clock.now() + prng_.between(mean / 4, mean * 7 / 4),
+                        [this, mean, strike, fault] {
+                          if (!active_) return;
+                          inject(strike, fault);
+                          schedule(mean, strike, fault);
+                        });
+}
+
+// A fault that finds no victim leaves no event in the trace.
+void Faults::inject(Strike strike, Fault fault) {
+  const std::uint64_t events = world_.trace.events();
+  (this->*strike)();
+  if (world_.trace.events() != events) world_.model.probes().strike(fault);
+}
+
+void Faults::on_stages(Stages stages) {
+  Stages begun = stages & ~std::exchange(stages_, stages);
+  begun.reset(std::to_underlying(Stage::election))
+      .reset(std::to_underlying(Stage::transaction));  // these are frequent
+  if (!active_ || !world_.scenario.stage_faults || begun.none() || kinds_.empty() || !prng_.chance(1, 2))
+    return;
+  const auto [strike, fault] = kinds_[prng_.below(kinds_.size())];
+  inject(strike, fault);
 }
 
 void Faults::later(Nanos delay, void (Faults::*what)(Host&), Host& host) {
@@ -120,6 +141,10 @@ void Faults::hold_down(Host& host) {
 // --- ambushes ---
 
 void Faults::on_moment(Host& host, Moment moment) {
+  if (moment == Moment::fenced) {
+    if (world_.scenario.stops_at_fences && prng_.chance(1, 2)) later(0, &Faults::stop_leader, host);
+    return;
+  }
   if (!active_ || !ambush()) return;
   // With a leader of whom not everybody has heard.
   const Nanos now = world_.clock.now();
@@ -135,6 +160,12 @@ void Faults::on_moment(Host& host, Moment moment) {
     case 6: return later(delay, &Faults::stall_ambushed, host);
     default: return later(delay, &Faults::stall_ambushed, another(host));
   }
+}
+
+// The next leader is elected before the catalog has reached a node that lacks the controller.
+void Faults::stop_leader(Host& host) {
+  states_[host.number() - 1].boots_soon = true;
+  host.terminate();
 }
 
 Host& Faults::another(const Host& host) {
@@ -232,36 +263,6 @@ void Faults::partition() {
                                  : "(both ways)",
                      alone ? "from all nodes" : "from one node", clients ? " and from clients" : "");
   later(prng_.between(20, 2500) * kMillisecond, &Faults::reconnect, *host);
-}
-
-// Disconnects the leader of Raft group 0 from one node for longer than an authorization lease. The other
-// nodes reach both, so that node keeps its leaderships. At first, the leader's messages are only delayed, and
-// some still arrive.
-void Faults::sever() {
-  const auto leader = std::ranges::find_if(hosts_, [](const auto& each) {
-    const replica::RaftGroup* const group = each->group(RaftGroupId(0));
-    return group != nullptr && group->leading();
-  });
-  Host* const host = victim();
-  if (host == nullptr || leader == hosts_.end() || leader->get() == host) return;
-  State& state = states_[host->number() - 1];
-  state.isolated = true;
-  state.severed_from = (*leader)->number();
-  world_.trace.event(host->name(), "receives nothing from {}", (*leader)->name());
-  world_.network.block(state.severed_from, host->number());
-  later(prng_.between(0, 2500) * kMillisecond, &Faults::let_through, *host);
-}
-
-void Faults::let_through(Host& host) {
-  world_.network.unblock(states_[host.number() - 1].severed_from, host.number());
-  later(prng_.between(0, 250) * kMillisecond, &Faults::cut_for_long, host);
-}
-
-void Faults::cut_for_long(Host& host) {
-  const std::uint32_t other = states_[host.number() - 1].severed_from;
-  world_.network.block(other, host.number());
-  world_.network.block(host.number(), other);
-  later(prng_.between(6000, 9000) * kMillisecond, &Faults::reconnect, host);
 }
 
 void Faults::reconnect(Host& host) {

@@ -31,11 +31,16 @@ class Faults {
   [[nodiscard]] bool done() const { return force_at_ == 0; }
   // Something has just happened at this node after which a fault hurts most.
   void on_moment(Host& host, Moment moment);
+  // Takes the stages that the nodes are in. A fault often follows the beginning of a stage, which may be
+  // short.
+  void on_stages(Stages stages);
 
  private:
   using Strike = void (Faults::*)();
-  void every(Nanos mean, Strike strike);
-  void again(Nanos mean, Strike strike);
+  void every(Nanos mean, Strike strike, Fault fault);
+  void schedule(Nanos mean, Strike strike, Fault fault);
+  void inject(Strike strike, Fault fault);
+  void stop_leader(Host& host);
   void later(Nanos delay, void (Faults::*what)(Host&), Host& host);
   [[nodiscard]] bool ambush() {
     return world_.scenario.ambush_one_in > 0 && prng_.chance(1, world_.scenario.ambush_one_in);
@@ -70,6 +75,10 @@ class Faults {
   void sever();
   void let_through(Host& host);
   void cut_for_long(Host& host);
+  void cut_links();
+  // Returns the leader of a Raft group other than 0, with enough of its voters for a majority.
+  [[nodiscard]] std::vector<Host*> choose_side();
+  [[nodiscard]] Host* controller() const;
   void fuse();
   void replace();
   void renew();
@@ -101,7 +110,10 @@ class Faults {
     std::uint32_t severed_from = 0;  // the number of that host
   };
   std::vector<State> states_;
-  Nanos force_at_ = 0;           // 0: never, or it has happened
+  Nanos force_at_ = 0;  // 0: never, or it has happened
+  Nanos force_again_after_ = kSecond;
+  std::vector<std::pair<Strike, Fault>> kinds_;  // of this seed
+  Stages stages_;
   Host* wrong_clock_ = nullptr;  // by days, or was so a moment ago
   WallMs wrong_by_ = 0;
   Nanos cut_off_until_ = 0;  // some node was, or slept

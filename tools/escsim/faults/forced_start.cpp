@@ -9,7 +9,6 @@
 namespace esc::escsim {
 namespace {
 
-constexpr Nanos kTryAgainAfter = kSecond;
 constexpr Nanos kForgottenMax = 1500 * kMillisecond;
 
 }  // namespace
@@ -57,11 +56,12 @@ void Host::go_on_alone() {
 
 void Faults::force_start() {
   if (force_at_ == 0 || world_.clock.now() < force_at_) return;
-  force_at_ = world_.clock.now() + kTryAgainAfter;
+  force_at_ = world_.clock.now() + force_again_after_;
   // In the middle of recovery a node has yet to unwind.
   const auto there = [](const auto& host) { return host->present() && !host->starting(); };
   if (!std::ranges::all_of(hosts_, there)) return;
   for (const auto& host : hosts_) host->crash(sim::CrashKind::power);
+  force_again_after_ += kSecond;  // the nodes may need time to finish a snapshot between two attempts
   const bool wrong =
       world_.injected_bug != nullptr && world_.injected_bug->mistake == Mistake::wrong_survivor;
   std::vector<Host*> fit;

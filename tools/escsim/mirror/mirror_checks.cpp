@@ -53,6 +53,7 @@ const MirrorChecks::GroupOffsets* MirrorChecks::read_offsets(shard::Shard& shard
   newest = {state.applied(), {}};
   for (const auto& [name, stored] : state.groups()) {
     for (const auto& [topic, offsets] : stored.topics) {
+      if (topic == kRecreatedTopic) continue;  // the copy is that of the first generation
       for (const auto& [index, committed] : offsets.partitions)
         newest.offsets[{name, topic, index}] = committed.offset;
     }
@@ -170,7 +171,8 @@ void MirrorChecks::check_record(const Key& key, std::int64_t offset, std::uint32
     fail(key, fmt::format("has {} at offset {}", what, offset));
   };
   // A leader may commit a batch, serve it and delete its partition between two observations.
-  if (offset >= source.end && copies_.at(key).topic == kPassingTopic) return;
+  if (offset >= source.end && copies_.at(key).topic == kRecreatedTopic)
+    return world_.model.probes().hit(Probe::unobserved_batch);
   if (offset >= source.last_stable) return reject("an uncommitted record");
   const auto found = source.records.find(offset);
   if (found == source.records.end()) {

@@ -179,7 +179,7 @@ void AclAdministrator::ask(const Request& request, std::int16_t version, Look lo
 // A new cluster that has lost its processes in its first moments has no users before.
 void AclAdministrator::finalize(Done done) {
   ask<wire::UpgradeResponse>(
-      wire::UpgradeRequest{.finalize = true}, 0,
+      wire::UpgradeRequest{.finalize = !world_.scenario.upgrades}, 0,
       [](const wire::UpgradeResponse& answer) {
         const bool risen = answer.level >= static_cast<std::int32_t>(kFeatureLevelMax.value());
         return answer.error_code == ErrorCode::none && !risen ? ErrorCode::not_controller : answer.error_code;

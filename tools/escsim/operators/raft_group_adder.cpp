@@ -95,7 +95,8 @@ void RaftGroupAdder::set_factor(std::int8_t type, std::string_view name, std::st
 
 // A new cluster that crashes in its first moments may stay at feature level 1.
 void RaftGroupAdder::finalize() {
-  any_link()->call(wire::UpgradeRequest{.finalize = true}, 0, kCallTimeout, [](const ByteView*) {});
+  any_link()->call(wire::UpgradeRequest{.finalize = !world_.scenario.upgrades}, 0, kCallTimeout,
+                   [](const ByteView*) {});
 }
 
 }  // namespace esc::escsim

@@ -39,7 +39,8 @@ Nanos ReplicaMover::work(Nanos now) {
       next_ += prng_.between(0, 2 * world_.scenario.move_every);
     // A new cluster that crashes in its first moments may stay at feature level 1.
     if (answer->error_code == wire::ErrorCode::policy_violation)
-      any_link()->call(wire::UpgradeRequest{.finalize = true}, 0, kCallTimeout, [](const ByteView*) {});
+      any_link()->call(wire::UpgradeRequest{.finalize = !world_.scenario.upgrades}, 0, kCallTimeout,
+                       [](const ByteView*) {});
   });
   return now + 50 * kMillisecond;
 }

@@ -23,6 +23,7 @@ enum class Feature : std::uint8_t {
   expiry,
   jobs,
   data_path,
+  long_cuts,
   // A flag adds each of these modes.
   transactions,
   forced,
@@ -45,6 +46,8 @@ class Features {
   // Returns `last` and all features before it.
   [[nodiscard]] static constexpr Features until(Feature last) { return Features(2 * bit(last) - 1); }
 
+  bool operator==(const Features&) const = default;
+  [[nodiscard]] constexpr bool empty() const { return bits_ == 0; }
   [[nodiscard]] constexpr bool has(Feature feature) const { return (bits_ & bit(feature)) != 0; }
   [[nodiscard]] constexpr Features with(Feature feature) const { return Features(bits_ | bit(feature)); }
   [[nodiscard]] constexpr Features without(Features others) const { return Features(bits_ & ~others.bits_); }
@@ -56,7 +59,7 @@ class Features {
   std::uint32_t bits_ = 0;
 };
 
-inline constexpr Feature kLastOrdinaryFeature = Feature::data_path;
+inline constexpr Feature kLastOrdinaryFeature = Feature::long_cuts;
 inline constexpr Features kOrdinaryFeatures = Features::until(kLastOrdinaryFeature);
 
 struct FeatureInfo {
@@ -67,9 +70,6 @@ struct FeatureInfo {
 
   [[nodiscard]] constexpr bool is_mode() const { return feature > kLastOrdinaryFeature; }
 };
-
-inline constexpr Features kLaterFeatures = {Feature::growth, Feature::rollbacks, Feature::expiry,
-                                            Feature::jobs, Feature::data_path};
 
 inline constexpr std::array kFeatures = std::to_array<FeatureInfo>({
     {Feature::crashes, "crashes", "Crashes, pauses, and short faults of the network and the disks"},
@@ -87,13 +87,18 @@ inline constexpr std::array kFeatures = std::to_array<FeatureInfo>({
     {Feature::jobs, "jobs", "Transactions in a third of the seeds"},
     {Feature::data_path, "data_path",
      "Deferred segment writes, fetch sessions, racks, slow copies and added Raft groups"},
+    {Feature::long_cuts, "long_cuts",
+     "Network faults that outlast the catalog lease, while topics and their settings change"},
     {Feature::transactions, "transactions", "Use transactions in every seed"},
-    {Feature::forced, "forced", "Lose the disks of a majority and recover with a forced start",
-     kLaterFeatures},
-    {Feature::upgraded, "upgraded",
-     "Start nodes on an earlier release, then upgrade and downgrade them one by one", kLaterFeatures},
-    {Feature::secured, "secured", "Authenticate users, and revoke and restore their permissions",
-     kLaterFeatures},
+    {Feature::forced,
+     "forced",
+     "Lose the disks of a majority and recover with a forced start",
+     {Feature::growth, Feature::moves, Feature::splits, Feature::scaled}},
+    {Feature::upgraded,
+     "upgraded",
+     "Start nodes on an earlier release, then upgrade and downgrade them one by one",
+     {Feature::growth}},
+    {Feature::secured, "secured", "Authenticate users, and revoke and restore their permissions"},
     {Feature::lanes, "lanes", "Enable the datagram path, and drop, duplicate, damage and reorder datagrams"},
     {Feature::moves, "moves", "Move Raft groups between five nodes"},
     {Feature::splits, "splits", "Split Raft groups, and in half of the seeds move them too"},

@@ -12,6 +12,7 @@
 
 #include "bugs/injected_bugs.h"
 #include "checks/catalog_checks.h"
+#include "checks/cleanup_checks.h"
 #include "checks/model.h"
 #include "checks/observer.h"
 #include "esc/base/prng.h"
@@ -38,7 +39,7 @@ inline constexpr std::string_view kClusterId = "escsim";
 inline constexpr std::uint64_t kClusterNumber = 0xE5C5;  // in the frames of its logs
 
 // When a fault would hurt most.
-enum class Moment : std::uint8_t { elected, truncated };
+enum class Moment : std::uint8_t { elected, truncated, fenced };
 
 enum class ProcessEvent : std::uint8_t { started, paused_or_resumed, ended };
 
@@ -74,6 +75,7 @@ struct World {
   // Reports that the commit index of a replica has advanced. May be empty.
   std::function<void(shard::Shard&, replica::RaftGroup&)> committed{};
   CatalogHistory catalogs{};
+  CleanupChecks cleanup{model};
 };
 
 class Host {

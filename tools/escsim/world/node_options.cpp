@@ -41,7 +41,7 @@ void configure_cleanup(const Scenario& s, std::uint32_t number, replica::RaftGro
   group.checkpoint_bytes = s.checkpoint_bytes;
   // Small steps let the state change while a checkpoint saves it, and put small states into files.
   if (number % 3 != 0) group.checkpoint_step_bytes = number % 3 == 1 ? 512 : 4096;
-  if (s.forgets || s.expires_after > 0 || s.output_compacted || s.is_target)
+  if (s.forgets || s.expires_after > 0 || s.output_compacted || s.cleanup_changes || s.is_target)
     group.retention_interval = 100 * kMillisecond;
   // A small key map ends compaction in the middle of a segment.
   if (number % 3 == 2) group.compaction_memory_bytes = 256;

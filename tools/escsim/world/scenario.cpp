@@ -169,16 +169,18 @@ void choose_passing_time(Scenario& s, Prng prng) {
 }
 
 // Ensures a second Raft group, whose leader keeps leading while it gets no ACL updates from Raft group 0.
-void choose_security(Scenario& s, Prng prng) {
+void choose_security(Scenario& s, Prng prng, bool combines) {
   s.secured = true;
   if (s.groups == 1) {
     s.groups = 2;
     s.frame_arena_bytes *= 2;
   }
   s.partitions = std::max(s.partitions, 2);
-  s.nodes_change = s.topic_changes = s.rule_changes = s.lag_watcher = false;
-  s.renew_every = s.replace_every = 0;
-  s.group_members = 0;
+  if (!combines) {  // as in saved seeds
+    s.nodes_change = s.topic_changes = s.rule_changes = s.lag_watcher = false;
+    s.renew_every = s.replace_every = 0;
+    s.group_members = 0;
+  }
   s.sever_every = s.nodes < 3 ? 0 : prng.between(4, 10) * kSecond;
   s.chaos_time = prng.between(10, 18) * kSecond;
   let_learners_catch_up(s, 2);
@@ -189,6 +191,26 @@ void choose_added_groups(Scenario& s, Prng prng) {
   if (s.groups == 1 || s.nodes_change || s.grows_after > 0 || !prng.chance(1, 2)) return;
   s.later_groups = s.groups - 1;
   s.automatic_group_count = s.nodes > 1 && catalog::raft_groups_for(1, s.cores, s.nodes) == s.groups;
+}
+
+// The other faults become rarer, so that a leader can keep its Raft group throughout a cut.
+void add_long_cuts(Scenario& s, Prng prng) {
+  if (s.nodes < 3 || !prng.chance(1, s.move_every > 0 ? 3 : 7)) return;
+  if (s.groups == 1) {
+    s.groups = 2;
+    s.frame_arena_bytes *= 2;
+  }
+  s.long_cut_every = prng.between(1, 2) * kSecond;
+  s.chaos_time = std::max(s.chaos_time, prng.between(10, 12) * kSecond);
+  s.cleanup_changes = prng.chance(2, 3);
+  s.topic_changes = s.topic_changes || !s.cleanup_changes || prng.chance(1, 2);
+  s.raises_topic_factor = false;
+  if (prng.chance(2, 3)) s.ambush_one_in = 0;
+  s.stops_at_fences = prng.chance(1, 3);
+  for (Nanos* every :
+       {&s.crash_every, &s.power_every, &s.stop_every, &s.pause_every, &s.partition_every, &s.fuse_every})
+    *every *= 4;
+  let_learners_catch_up(s, 4);
 }
 
 // Other clients do less meanwhile, so that the seed stays as small as others.
@@ -380,7 +402,7 @@ void add_features(Scenario& s, std::uint64_t seed, Features features) {
   s.wide_requests = features.has(Feature::wide_requests);
   s.upgrades = features.has(Feature::upgraded);
   if (s.upgrades) s.chaos_time = std::max(s.chaos_time, prng.fork(25).between(3, 6) * kSecond);
-  if (features.has(Feature::secured)) choose_security(s, prng.fork(28));
+  if (features.has(Feature::secured)) choose_security(s, prng.fork(28), features.has(Feature::long_cuts));
   if (features.has(Feature::forced)) s.forced_after = choose_forced_start(s, prng.fork(24));
   if (features.has(Feature::growth)) s.grows_after = choose_growth(s, prng.fork(23));
   if (s.grows_after > 0 || s.forced_after > 0) let_learners_catch_up(s, 4);
@@ -436,6 +458,11 @@ Scenario with_modes(std::uint64_t seed, std::uint32_t nodes, Features features) 
 
 Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Features features) {
   Scenario s = with_modes(seed, nodes, features);
+  if (features.has(Feature::long_cuts)) {
+    add_long_cuts(s, Prng(seed).fork(82));
+    s.stage_faults = true;
+    s.stale_client = s.topic_changes;
+  }
   if (features.has(Feature::transactions)) add_transactions(s, seed);
   return s;
 }
@@ -475,7 +502,7 @@ std::string Scenario::describe() const {
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
       "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={} move={}ms "
-      "splits={} balance_delay={}ms outage={} topic_factor={}{}",
+      "splits={} balance_delay={}ms outage={} topic_factor={} long_cut={}ms cleanup_changes={}{}",
       nodes, cores, groups, later_groups, partitions, producers, idempotent_producers, event_producers,
       group_members, lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay),
       segment_bytes, ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after),
@@ -488,7 +515,7 @@ std::string Scenario::describe() const {
       upgrades, forgets, days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after),
       append_time, ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
       output_compacted, fetch_sessions, racks, ms(move_every), splits, ms(balance_delay),
-      std::to_underlying(outage), raises_topic_factor ? 5 : 3,
+      std::to_underlying(outage), raises_topic_factor ? 5 : 3, ms(long_cut_every), cleanup_changes,
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

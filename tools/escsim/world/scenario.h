@@ -111,6 +111,11 @@ struct Scenario {
   bool datagram_paths = false;  // most nodes have a port for datagrams, not always with the same room
   sim::DatagramFaults datagrams;
   Nanos datagram_cut_every = 0;  // datagrams from one node to another are lost for a while, and TCP goes on
+  bool stage_faults = false;     // see Faults::on_stages()
+  Nanos long_cut_every = 0;      // any links fail for longer than the catalog lease
+  bool stops_at_fences = false;  // a leader often shuts down right after it has committed a fence
+  bool cleanup_changes = false;  // the retention and the cleanup policy of a topic change
+  bool stale_client = false;     // the recreated topic has a second client
   Nanos sever_every = 0;         // the leader of group 0 and another node lose each other for long
   // All disks but one are lost for good then, and an operator lets that node go on alone; 0: never.
   Nanos forced_after = 0;

@@ -6,17 +6,18 @@
 
 namespace esc::escsim {
 
-inline constexpr std::string_view kTopic = "events";          // stays
-inline constexpr std::string_view kPassingTopic = "passing";  // is deleted and created again, in some seeds
-inline constexpr std::int32_t kPassingPartitions = 2;
+inline constexpr std::string_view kTopic =
+    "events";  // every seed has this topic, and only some have the others
+inline constexpr std::string_view kRecreatedTopic = "recreated";
+inline constexpr std::int32_t kRecreatedPartitions = 2;
+inline constexpr std::string_view kTable = "table";  // is compacted
+inline constexpr std::string_view kExpiringTopic = "expiring";
+inline constexpr std::string_view kAdjustedTopic = "adjusted";  // its retention and its cleanup policy change
+inline constexpr std::string_view kOutput = "output";           // of transactions
 
-inline constexpr std::string_view kTable = "table";    // is compacted, in some seeds
-inline constexpr std::string_view kDiary = "diary";    // its events expire, in some seeds
-inline constexpr std::string_view kOutput = "output";  // of transactions, in some seeds
-
-// Whether the model knows every batch of the topic. Others lose some, and have checks of their own.
+// Returns true if the model knows every batch of the topic. The other topics have their own checks.
 [[nodiscard]] inline bool is_whole(std::string_view topic) {
-  return topic != kTable && topic != kDiary && topic != kOutput;
+  return topic != kTable && topic != kExpiringTopic && topic != kAdjustedTopic && topic != kOutput;
 }
 
 }  // namespace esc::escsim

@@ -29,6 +29,7 @@ class Trace {
     const std::string text = fmt::format(format, std::forward<Args>(args)...);
     for (const char c : text) hash_ = mix(hash_, static_cast<unsigned char>(c));
     fold(text.size());
+    ++events_;
     if (print_) print(who, text);
   }
   // Printed, not hashed: for what follows from what is hashed.
@@ -37,6 +38,7 @@ class Trace {
     if (print_) print(who, fmt::format(format, std::forward<Args>(args)...));
   }
   [[nodiscard]] bool printing() const { return print_; }
+  [[nodiscard]] std::uint64_t events() const { return events_; }
   [[nodiscard]] std::uint64_t hash() const { return hash_; }
 
  private:
@@ -52,6 +54,7 @@ class Trace {
   const sim::SimClock& clock_;
   bool print_;
   std::uint64_t hash_ = 0;
+  std::uint64_t events_ = 0;
 };
 
 }  // namespace esc::escsim
