@@ -117,7 +117,9 @@ void MirrorChecks::observe_target(shard::Shard& shard, replica::RaftGroup& group
     const broker::TopicView* const view = cluster.find(partition->identity().topic_id);
     if (view == nullptr) continue;  // this node's catalog is behind
     const Key key(view->topic->source.id, partition->identity().index);
-    const Copy created{view->topic->name, view->topic->id, view->settings.cleanup_compact};
+    // The source of kAdjustedTopic may compact under a policy that the copy does not have yet.
+    const bool is_compacted = view->settings.cleanup_compact || view->topic->name == kAdjustedTopic;
+    const Copy created{view->topic->name, view->topic->id, is_compacted};
     if (copies_.try_emplace(key, created).first->second.id != created.id) fail(key, "was created twice");
     observe_copy(key, group, *partition);
   }

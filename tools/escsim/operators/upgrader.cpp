@@ -16,8 +16,9 @@ Upgrader::Upgrader(World& world, std::uint32_t host_number, std::string name, Pr
                    std::vector<std::unique_ptr<Host>>& hosts)
     : Client(world, host_number, std::move(name), prng),
       hosts_(hosts),
-      old_(static_cast<std::uint16_t>(prng_.chance(1, 2) ? kFeatureLevelMax.value() - 1
-                                                         : prng_.fork(1).between(1, 3))),
+      old_(static_cast<std::uint16_t>(prng_.chance(1, 2) || world.scenario.jobs > 0
+                                          ? kFeatureLevelMax.value() - 1
+                                          : prng_.fork(1).between(1, 3))),
       turns_(prng_.chance(1, 2) ? 2 * prng_.between(1, 2) : 0),
       // A downgraded node counts with its previous release until it reports. A removed node does not count.
       may_ask_early_(turns_ == 0 && !world.scenario.nodes_change && prng_.chance(1, 2)) {
