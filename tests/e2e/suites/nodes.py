@@ -25,7 +25,7 @@ def listed(context, cluster):
 
 def add(context, cluster, node, *more):
     return esctl(context, cluster, "node", "add", "--id", str(node.number), "--peer", f"{node.host}:{node.peer_port}",
-                 "--kafka", node.bootstrap, *more)
+                 "--kafka", node.bootstrap, *more, timeout=120)  # the node copies its replicas one after another
 
 
 def voters(context, cluster):
