@@ -32,7 +32,11 @@ void PeerSender::queue(const raft::Message& message) {
     const bool on_its_way =
         !long_.entries.empty() &&
         std::get<raft::AppendEntries>(long_.message.payload).prev_index == append->prev_index;
-    if (!appends_.full() && !on_its_way) appends_.push(message);
+    if (on_its_way) return;
+    // A resend replaces the queue. Otherwise resends could arrive faster than the WAL is read for them.
+    if (append->prev_index < queued_until_) appends_.clear();
+    queued_until_ = append->prev_index + append->count;
+    if (!appends_.full()) appends_.push(message);
     return;
   }
   if (!control_.full()) control_.push(message);

@@ -117,6 +117,7 @@ class PeerSender {
   std::uint32_t message_bytes_max_;
   Queue<32> control_;
   Queue<128> appends_;
+  Index queued_until_;  // the last entry of the newest message in `appends_`
   FixedVector<peer::Outgoing, kMessagesMax> outgoing_;
   FixedVector<struct iovec, kPiecesMax> pieces_;
   std::uint64_t bytes_ = 0;  // size of the send being assembled
