@@ -122,7 +122,7 @@ Task<Outcome<client::Reply<wire::MetadataResponse>>> Kafka::metadata(const std::
   if (topics != nullptr) {
     for (const std::string& topic : *topics) wanted.push_back({.name = topic});
     request.topics = wire::Array<wire::MetadataRequest::Topic>(wanted.data(), wanted.size());
-    request.include_topic_authorized_operations = true;
+    request.include_topic_authorized_operations = request.include_dedup_id = true;
   }
   auto reply = co_await ask<wire::MetadataResponse>(Place::any_node(), request);
   if (!reply) co_return std::unexpected(std::move(reply.error()));

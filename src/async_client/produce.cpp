@@ -22,12 +22,11 @@ struct Batch {
   std::vector<std::size_t> records;  // indexes into the request's records
 };
 
-bool has_event_id(const NewRecord& record) {
-  return std::ranges::any_of(record.headers, [](const auto& header) { return header.first == "event-id"; });
-}
-
 // Batches the records by partition, in order. A record with an event id gets its own batch.
-std::vector<Batch> batches_of(const std::vector<NewRecord>& records) {
+std::vector<Batch> batches_of(const std::vector<NewRecord>& records, std::string_view dedup_id) {
+  const auto has_event_id = [&](const NewRecord& record) {
+    return !client::event_id_of(record, dedup_id).empty();
+  };
   std::vector<Batch> batches;
   for (std::size_t i = 0; i < records.size(); ++i) {
     const bool alone = has_event_id(records[i]);
@@ -140,17 +139,16 @@ Task<Outcome<std::vector<Stored>>> produce(Kafka& kafka, Producers& producers, W
   if (!metadata) co_return std::unexpected(metadata.error());
   const auto partitions = static_cast<std::int32_t>(metadata->message.topics[0].partitions.size());
   if (partitions == 0) co_return reject(503, 50302, "topic " + topic + " has no partitions yet");
+  const std::string_view dedup_id = metadata->message.topics[0].dedup_id;
   for (NewRecord& record : records) {
     if (record.timestamp < 0) record.timestamp = now;
-    // All records without a key go to one partition, which varies between requests.
-    if (!record.partition) {
-      record.partition = record.key ? client::partition_of(*record.key, partitions)
-                                    : static_cast<std::int32_t>(now % partitions);
-    }
+    if (!record.partition) record.partition = client::partition_for(record, dedup_id, partitions);
+    // All other records go to one partition, which varies between requests.
+    if (!record.partition) record.partition = static_cast<std::int32_t>(now % partitions);
   }
   std::vector<Stored> stored(records.size());
   std::unique_ptr<Producer> producer;
-  for (const Batch& batch : batches_of(records)) {
+  for (const Batch& batch : batches_of(records, dedup_id)) {
     auto offset = co_await store_batch(kafka, producers, topic, records, batch, producer);
     for (std::size_t i = 0; i < batch.records.size(); ++i) {
       Stored& one = stored[batch.records[i]];

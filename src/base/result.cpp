@@ -24,6 +24,8 @@ std::string_view to_string(Errc code) {
     case Errc::timeout: return "timeout";
     case Errc::stale_epoch: return "stale producer epoch";
     case Errc::out_of_order: return "out of order sequence number";
+    case Errc::producers_full: return "too many active producers";
+    case Errc::event_ids_full: return "the deduplication window is full";
   }
   return "unknown error";
 }

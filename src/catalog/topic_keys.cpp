@@ -9,6 +9,7 @@
 #include "esc/base/quantity.h"
 #include "esc/base/text.h"
 #include "esc/dedup/window.h"
+#include "esc/wire/event_id.h"
 
 namespace esc::catalog {
 namespace {
@@ -16,8 +17,6 @@ namespace {
 constexpr std::int64_t kMax = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kInt32Max = std::numeric_limits<std::int32_t>::max();
 constexpr std::int64_t kJavaArrayMax = kInt32Max - 8;
-// The window is limited because times within one of its slices are stored as 32-bit milliseconds.
-constexpr std::int64_t kDedupWindowMsMax = std::int64_t{90} * 24 * 3600 * 1000;
 // Segments must not roll too often, because each costs a file and a few KiB of memory.
 constexpr std::int64_t kRollMsMin = 1000;
 constexpr std::int64_t kMessageBytesMin = 1024;
@@ -51,8 +50,7 @@ std::string max_message_bytes(const TopicSettings& settings) {
 }
 
 Status set_dedup_id(TopicSettings& settings, std::string_view value) {
-  const bool header = value.starts_with(kIdHeaderPrefix) && value.size() > kIdHeaderPrefix.size();
-  if (value != "key" && !header) return reject(value, "key or header:NAME");
+  if (!wire::EventIdRule::parse(value)) return reject(value, "key or header:NAME");
   settings.dedup_id = value;
   return {};
 }
@@ -157,9 +155,9 @@ constexpr std::array kTopicKeys = {
              NumberRule{&TopicSettings::dedup_window_bytes, static_cast<std::int64_t>(dedup::kBytesMin),
                         16 * static_cast<std::int64_t>(kGiB)},
              "Memory and disk limit for the event ids of a partition (40 bytes each); at the limit, the "
-             "oldest ids are evicted"},
+             "partition rejects new ids until old ones expire"},
     TopicKey{"dedup.window.ms", "", kInt64,
-             NumberRule{&TopicSettings::dedup_window_ms, -1, kDedupWindowMsMax},
+             NumberRule{&TopicSettings::dedup_window_ms, -1, dedup::kWindowMsMax},
              "A record is dropped if its event id was committed to the same partition within this time, and "
              "is acknowledged with the original offset; -1 or 0 disables deduplication"},
     TopicKey{

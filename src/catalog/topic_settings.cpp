@@ -121,12 +121,6 @@ Result<TopicOverrides> change_overrides(const TopicSettings& defaults, const Top
   return after;
 }
 
-wire::EventIdRule event_id_rule(const TopicSettings& settings) {
-  const std::string_view id = settings.dedup_id;
-  if (!id.starts_with(kIdHeaderPrefix)) return {.key = true, .header = {}};
-  return {.key = false, .header = id.substr(kIdHeaderPrefix.size())};
-}
-
 void adopt_new_defaults(TopicOverrides& overrides) {
   overrides.emplace_back(kDefaultsKey, kDefaultsNow);
 }

@@ -213,6 +213,14 @@ Validated Validator::operator()(const DeleteTopic& admin_request) const {
   return command::DeleteTopic{topic->id};
 }
 
+Validated defeats_window(const Topic& topic, std::string_view effect) {
+  return rejected(
+      wire::ErrorCode::policy_violation,
+      "topic " + topic.name + " drops duplicates, and " + std::string(effect) +
+          ", so the record would be stored twice. When no producer will repeat an earlier record, "
+          "set dedup.window.ms=-1, make this change, and set dedup.window.ms again");
+}
+
 Validated Validator::operator()(const AddPartitions& admin_request) const {
   const Topic* topic = master.find(std::string_view(admin_request.topic));
   if (topic == nullptr) return no_such_topic();
@@ -223,6 +231,8 @@ Validated Validator::operator()(const AddPartitions& admin_request) const {
                     "topic " + admin_request.topic + " has " + std::to_string(existing) +
                         " partitions; the new total must be larger (partitions cannot be removed)");
   }
+  if (resolve(context.options.topic_defaults, topic->overrides).dedup_window_ms > 0)
+    return defeats_window(*topic, "more partitions would send a repeated event id to another partition");
   return add_partitions(*topic, admin_request.total - existing);
 }
 
@@ -292,6 +302,10 @@ Validated Validator::operator()(const ConfigureTopic& admin_request) const {
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
   if (const Status status = check_topic_budget(context, master, topic->overrides, *changed); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
+  const TopicSettings before = resolve(context.options.topic_defaults, topic->overrides);
+  const TopicSettings after = resolve(context.options.topic_defaults, *changed);
+  if (before.dedup_window_ms > 0 && after.dedup_window_ms > 0 && before.dedup_id != after.dedup_id)
+    return defeats_window(*topic, "another dedup.id would give a repeated record another event id");
   std::erase_if(*changed, [](const auto& setting) { return setting.first == kTopicFactorKey; });
   if (*factor != 0) changed->emplace_back(kTopicFactorKey, std::to_string(*factor));
   if (std::string problem = topic_factor_problem(master, context.options, *topic, *changed); !problem.empty())

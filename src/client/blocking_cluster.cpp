@@ -18,6 +18,7 @@ Result<Reply<wire::MetadataResponse>> metadata_of(BlockingClient& client,
   wire::MetadataRequest request;
   request.topics = wire::Array<wire::MetadataRequest::Topic>(wanted.data(), wanted.size());
   request.allow_auto_topic_creation = false;
+  request.include_dedup_id = !topics.empty();
   return client.call<wire::MetadataResponse>(request);
 }
 

@@ -48,6 +48,7 @@ void TopicMap::add(const TopicMap& seen_by_another) {
 
 TopicMap map_of(const wire::MetadataResponse& metadata, const wire::MetadataResponse::Topic& topic) {
   TopicMap map{.error = topic.error_code, .nodes = {}, .leaders = {}, .topic_id = topic.topic_id};
+  map.dedup_id = topic.dedup_id;
   for (const auto& broker : metadata.brokers)
     map.nodes.push_back({broker.node_id, address_text(broker.host, broker.port)});
   map.leaders.assign(topic.partitions.size(), -1);

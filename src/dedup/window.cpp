@@ -9,7 +9,7 @@
 namespace esc::dedup {
 namespace {
 
-// Slices per window. More slices would evict in smaller steps, but a lookup must probe each one.
+// Slices per window. More slices would expire in smaller steps, but a lookup must probe each one.
 constexpr std::int64_t kSlices = 4;
 constexpr std::int64_t kSliceMsMin = 1000;
 constexpr std::uint64_t kSliceEntriesMin = 1024;
@@ -42,12 +42,32 @@ Found Window::find(Id id, WallMs now, const Limits& limits, EntrySource& source)
   return found;
 }
 
+std::span<const std::unique_ptr<Generation>> Window::unexpired(WallMs now, std::int64_t window_ms) const {
+  const WallMs time = log_time_after(time_, now);
+  return {std::ranges::find_if(generations_,
+                               [&](const auto& each) { return each->newest_time() + window_ms > time; }),
+          generations_.end()};
+}
+
+std::uint64_t Window::ids_at(WallMs now, std::int64_t window_ms) const {
+  std::uint64_t ids = 0;
+  for (const auto& generation : unexpired(now, window_ms)) ids += generation->count();
+  return ids;
+}
+
+// A transaction adds its ids when it commits, so a newer slice can begin at a lower offset.
+Offset Window::first_offset_at(WallMs now, std::int64_t window_ms) const {
+  const auto slices = unexpired(now, window_ms);
+  const auto first = std::ranges::min_element(slices, {}, &Generation::base_offset);
+  return first == slices.end() ? Offset(-1) : (*first)->base_offset();
+}
+
 std::int64_t Window::slice_ms() const {
   return std::max(kSliceMsMin, limits_.window_ms / kSlices);
 }
 
 std::uint32_t Window::slice_entries_max() const {
-  const std::uint64_t ids = limits_.bytes_max / kBytesPerId / kSlices;
+  const std::uint64_t ids = limits_.ids_max() / kSlices;
   return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(ids, kSliceEntriesMin, kGenerationEntriesMax));
 }
 
@@ -70,10 +90,6 @@ void Window::insert(Id id, Offset offset) {
   if (!fits) generations_.push_back(std::make_unique<Generation>(next_serial_++, offset, time_));
   generations_.back()->insert(id, offset, time_);
   ++ids_;
-  while (ids_ * kBytesPerId > limits_.bytes_max && generations_.size() > 1) {
-    evicted_ += generations_.front()->count();
-    forget_oldest();
-  }
 }
 
 void Window::forget_oldest() {

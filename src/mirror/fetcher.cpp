@@ -166,7 +166,8 @@ wire::FetchRequest Fetcher::next_request(
           .isolation_level = static_cast<std::int8_t>(is_injected ? 0 : 1),
           .session_id = session_id_,
           .session_epoch = session_epoch_,
-          .topics = list.topics()};
+          .topics = list.topics(),
+          .wants_dedup_window = true};
 }
 
 Task<Status> Fetcher::fetch() {
@@ -204,6 +205,7 @@ Task<Status> Fetcher::fetch() {
 
 std::vector<PendingChange> Fetcher::convert(const wire::FetchResponse& response, WallMs at) {
   batches_.clear();
+  id_rules_.clear();
   std::vector<PendingChange> changes;
   std::vector<std::size_t> starts;
   for (const auto& topic : response.responses) {
@@ -224,6 +226,8 @@ std::vector<PendingChange> Fetcher::convert(const wire::FetchResponse& response,
         changes.back().request.source_epoch =
             converted.epoch < 0 ? -1 : std::max(converted.epoch, partition.epoch());
         changes.back().request.lacks_tombstones = converted.has_gap && partition.may_miss_tombstones();
+        changes.back().request.dedup_window = fetched.dedup_window;
+        changes.back().request.dedup_window.id = *id_rules_.emplace(fetched.dedup_window.id).first;
         starts.push_back(start);
       } else if (converted.problem.empty()) {
         partition.recover();

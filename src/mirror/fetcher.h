@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "batch_converter.h"
@@ -76,6 +77,7 @@ class Fetcher {
 
   BatchConverter converter_;
   std::vector<std::byte> batches_;  // the converted batches of the last response
+  std::set<std::string> id_rules_;  // its values of dedup.id
   async::Tasks task_;               // the last member, because the coroutine uses the others
 };
 

@@ -82,19 +82,22 @@ Errc Mirroring::set_mark(Partition& partition, const MirrorMark& mark) {
   return Errc::ok;
 }
 
-Errc Mirroring::append(Partition& partition, ByteView batch, ReplicatedLog::For whom) {
+Errc Mirroring::append(Partition& partition, ByteView batch, ReplicatedLog::For whom, const CopiedIds& ids) {
   if (const Errc code = proposals_.rejection(); code != Errc::ok) return code;
-  const auto bytes = static_cast<std::uint32_t>(batch.size());
+  EventIds& event_ids = group_.derived_state.ids();
+  const bool with_ids = event_ids.read_copy(*wire::BatchView::parse(batch), ids);
+  const auto bytes = static_cast<std::uint32_t>(with_ids ? event_ids.body_bytes(batch.size()) : batch.size());
   const auto allocation = group_.log.allocate(bytes, whom);
   if (!allocation) return allocation.error();
-  const ByteSpan body(allocation->entry + logfmt::kEntryHeaderBytes, bytes);
-  std::memcpy(body.data(), batch.data(), bytes);
+  const ByteSpan body(allocation->entry + logfmt::kEntryHeaderBytes, batch.size());
+  std::memcpy(body.data(), batch.data(), batch.size());
   wire::stamp_leader_epoch(body, static_cast<std::int32_t>(group_.log.term().value()));
   last_ = group_.log.finish(*allocation, logfmt::EntryKind::batch, partition.id(), bytes);
+  if (with_ids) event_ids.write_copy(partition, group_.ring.entry(allocation->serial), batch, ids.limits);
   group_.tail_cache.add(partition, allocation->serial);
   group_.log.count_events(static_cast<std::uint32_t>(wire::BatchView::parse(batch)->record_count()));
   ++group_.context.stats.batches_appended;
-  group_.context.stats.bytes_appended += bytes;
+  group_.context.stats.bytes_appended += batch.size();
   return Errc::ok;
 }
 
@@ -134,7 +137,7 @@ Errc Mirroring::append_batches(Partition& partition, MirrorMark mark, const Copy
   Errc code = set_mark(partition, mark);
   wire::BatchIterator batches(change.batches);
   for (auto batch = batches.next(); batch && code == Errc::ok; batch = batches.next())
-    code = append(partition, batch->bytes(), ReplicatedLog::For::producers);
+    code = append(partition, batch->bytes(), ReplicatedLog::For::producers, change.ids);
   return code;
 }
 

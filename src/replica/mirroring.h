@@ -24,7 +24,8 @@ class Mirroring {
  private:
   // Each of these returns ok if it has appended all its entries.
   [[nodiscard]] Errc set_mark(Partition& partition, const MirrorMark& mark);
-  [[nodiscard]] Errc append(Partition& partition, ByteView batch, ReplicatedLog::For whom);
+  [[nodiscard]] Errc append(Partition& partition, ByteView batch, ReplicatedLog::For whom,
+                            const CopiedIds& ids = {});
   [[nodiscard]] Errc fill(Partition& partition, Offset until, WallMs timestamp);
   [[nodiscard]] Errc skip(Partition& partition, MirrorMark mark, Offset until);
   [[nodiscard]] Errc append_batches(Partition& partition, MirrorMark mark, const CopyChange& change);

@@ -33,7 +33,6 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
   if (partition.leaving()) return std::unexpected(Errc::not_leader);
   auto sequenced = producer_batch(partition.id(), batch);
   if (sequenced) {
-    if (overtakes_first_batch(*sequenced)) return std::unexpected(Errc::not_leader);
     const auto repeated = respond_to_repeated(*sequenced, writer);
     if (!repeated) return std::unexpected(repeated.error());
     if (*repeated) return **repeated;
@@ -72,18 +71,6 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
   stats.bytes_appended += sifted->batch.size();
   const WallMs append_time = partition.log_append_time() ? record.max_timestamp : -1;
   return Appended{record.index, record.base_offset, false, sifted->duplicates, append_time, *branch};
-}
-
-void Proposals::gain_leadership() {
-  constexpr Nanos kRetryTime = 2 * kSecond;  // longer than the retry backoff of clients
-  if (group_.context.is_new_child()) strict_until_ = group_.context.now + kRetryTime;
-}
-
-// The parent may have rejected a producer's first batch on another core just before the child receives the
-// second. If the child stored that one, the retry of the first would be out of order, which is fatal.
-bool Proposals::overtakes_first_batch(const ProducerBatch& batch) const {
-  return group_.context.now < strict_until_ && batch.batch.first_sequence != 0 &&
-         !group_.derived_state.producers().knows(batch.key);
 }
 
 // A record whose event id is in another open transaction is a duplicate only if that transaction commits.
@@ -126,7 +113,8 @@ std::expected<std::optional<Appended>, Errc> Proposals::respond_to_repeated(cons
   const ProducerVerdict verdict = group_.derived_state.producers().evaluate(batch);
   switch (verdict.code) {
     case Errc::ok: return std::nullopt;
-    case Errc::busy: return std::unexpected(Errc::busy);
+    case Errc::busy:
+    case Errc::producers_full: return std::unexpected(verdict.code);
     case Errc::already_exists: {
       // The original is valid only while its transaction branch is open.
       const Index branch = writer != nullptr ? group_.participant.branch_of(*writer) : Index(0);

@@ -38,7 +38,6 @@ class Proposals final : public CommandLog {
   [[nodiscard]] std::expected<Index, Errc> skip_foreign_producer_ids();
   void raise_level(FeatureLevel level);
   bool propose_catalog_fence();
-  void gain_leadership();
   void lose_leadership() {
     level_proposed_ = FeatureLevel(0);
     fence_proposed_at_ = Index(0);
@@ -47,7 +46,6 @@ class Proposals final : public CommandLog {
   [[nodiscard]] Errc rejection() const;
 
  private:
-  [[nodiscard]] bool overtakes_first_batch(const ProducerBatch& batch) const;
   void confirm_clock(const Partition& partition, ByteView batch, std::optional<WallMs> max_timestamp);
   // Checks the sequence number of an idempotent producer's batch. If the batch is a retry, returns the
   // position at which it was first appended. Returns nullopt if the batch is new and continues the sequence.
@@ -65,7 +63,6 @@ class Proposals final : public CommandLog {
 
   RaftGroupState& group_;
   Checkpointer& checkpointer_;
-  Nanos strict_until_ = 0;       // see overtakes_first_batch()
   FeatureLevel level_proposed_;  // the feature level that this leader has proposed, or 0
   Index fence_proposed_at_;      // the index of this leader's last `catalog_fence` entry, or 0
 };

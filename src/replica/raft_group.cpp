@@ -476,8 +476,12 @@ std::uint32_t RaftGroup::producers() const {
   return parts_->derived_state.producers().table().size();
 }
 
-std::uint64_t RaftGroup::producers_evicted() const {
-  return parts_->derived_state.producers().table().evicted();
+ProducerUse RaftGroup::producer_use() {
+  return parts_->derived_state.producers().use();
+}
+
+bool RaftGroup::knows_producer(PartitionId partition, std::int64_t producer) const {
+  return parts_->derived_state.producers().knows({partition, producer});
 }
 
 std::vector<ProducerInfo> RaftGroup::producers_of(const Partition& partition) const {
@@ -488,6 +492,16 @@ std::vector<ProducerInfo> RaftGroup::producers_of(const Partition& partition) co
         .open_since = open.first;
   }
   return producers;
+}
+
+std::uint64_t RaftGroup::event_ids_used(const Partition& partition, std::int64_t window_ms) const {
+  const PartitionIds* const ids = partition.memory().ids.get();
+  return ids == nullptr ? 0 : ids->used(parts_->context.time(), window_ms);
+}
+
+Offset RaftGroup::first_event_id(const Partition& partition, std::int64_t window_ms) const {
+  const PartitionIds* const ids = partition.memory().ids.get();
+  return ids == nullptr ? Offset(-1) : ids->window.first_offset_at(parts_->context.time(), window_ms);
 }
 
 EventIdStats RaftGroup::event_id_stats() const {

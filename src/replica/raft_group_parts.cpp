@@ -42,7 +42,6 @@ bool RaftGroupParts::disk_full() {
 void RaftGroupParts::set_leading(bool leads) {
   if (std::exchange(leading, leads) == leads) return;
   if (!leads) return context.state_machines.leadership_lost();
-  proposals.gain_leadership();
   context.state_machines.leadership_gained(proposals);
 }
 

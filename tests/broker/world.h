@@ -99,8 +99,10 @@ inline constexpr std::uint64_t kRingBytes = 4 * kMiB;
 struct World final : replica::RaftGroupOwner, Router {
   // `voters` 1: this node leads; 3: it never does. The node has replicas of the first `replicas` Raft groups.
   explicit World(std::uint32_t voters, BrokerOptions options = {}, std::uint64_t pool_bytes = 8 * kMiB,
-                 const obs::LogSource& log = {}, std::uint32_t replicas = kGroups)
-      : prng(7),
+                 const obs::LogSource& log = {}, std::uint32_t replicas = kGroups,
+                 std::uint32_t producers = replica::RaftGroupOptions().producers_max)
+      : producers_max(producers),
+        prng(7),
         fs(prng.fork(1)),
         disk(clock, fs, prng.fork(2)),
         files(fs),
@@ -146,6 +148,7 @@ struct World final : replica::RaftGroupOwner, Router {
     replica::RaftGroupOptions options;
     const std::string directory = "/group-" + std::to_string(id.value());
     options.id = id;
+    options.producers_max = producers_max;
     for (std::uint32_t node = 1; node <= voters; ++node) options.members.voters.push_back(NodeId(node));
     options.data_directory = directory;
     options.wal.directory = directory + "/wal";
@@ -322,6 +325,7 @@ struct World final : replica::RaftGroupOwner, Router {
     apply_metadata(catalog::command::DeleteTopic{broker->context().cluster().find(name)->topic->id});
   }
 
+  std::uint32_t producers_max;
   Prng prng;
   sim::SimClock clock;
   sim::FileSystem fs;

@@ -133,23 +133,32 @@ TEST(Window, ids_leave_by_whole_slices_when_their_window_has_passed) {
   EXPECT_GE(window.ids(), 60U);
   EXPECT_LE(window.ids(), 60U + 15);
   EXPECT_EQ(window.ids() + window.expired(), 100U);
-  EXPECT_EQ(window.evicted(), 0U);
   EXPECT_LE(window.generations(), 10U);
 }
 
-TEST(Window, bytes_max_forgets_the_oldest_early_and_says_so) {
+TEST(Window, keeps_ids_beyond_bytes_max) {
   Window window;
   Files files;
   const Limits small{.window_ms = 60'000, .bytes_max = kBytesMin};
-  const auto capacity = static_cast<std::int64_t>(kBytesMin / kBytesPerId);
-  for (std::int64_t i = 0; i < 2 * capacity; ++i)
-    commit(window, static_cast<std::uint64_t>(i), i, 1000, small);
-  EXPECT_LE(window.ids() * kBytesPerId, kBytesMin);
-  EXPECT_GE(window.ids() * kBytesPerId, kBytesMin * 3 / 4);
-  EXPECT_GT(window.evicted(), 0U);
-  EXPECT_FALSE(duplicate(window, 0, 1000, files, small));
-  EXPECT_TRUE(duplicate(window, static_cast<std::uint64_t>(2 * capacity - 1), 1000, files, small));
-  EXPECT_LE(window.memory_bytes(), kBytesMin * 5 / 4);
+  for (std::uint64_t i = 0; i < 2 * small.ids_max(); ++i)
+    commit(window, i, static_cast<std::int64_t>(i), 1000, small);
+  EXPECT_EQ(window.ids(), 2 * small.ids_max());
+  EXPECT_TRUE(duplicate(window, 0, 1000, files, small));
+  EXPECT_LE(window.memory_bytes(), 2 * kBytesMin * 5 / 4);
+}
+
+TEST(Window, counts_only_unexpired_slices_although_nothing_is_committed) {
+  Window window;
+  const Limits minute{.window_ms = 60'000};
+  commit(window, 1, 10, 1'000, minute);
+  commit(window, 2, 30, 31'000, minute);
+  commit(window, 3, 20, 32'000, minute);  // of a transaction that began earlier
+  EXPECT_EQ(window.ids_at(60'999, minute.window_ms), 3U);
+  EXPECT_EQ(window.first_offset_at(60'999, minute.window_ms), Offset(10));
+  EXPECT_EQ(window.ids_at(61'000, minute.window_ms), 2U);
+  EXPECT_EQ(window.first_offset_at(61'000, minute.window_ms), Offset(20));
+  EXPECT_EQ(window.ids_at(92'000, minute.window_ms), 0U);
+  EXPECT_EQ(window.first_offset_at(92'000, minute.window_ms), Offset(-1));
 }
 
 TEST(Window, sealed_slices_leave_memory_once_they_are_in_files) {
@@ -235,7 +244,6 @@ TEST(Window, agrees_with_a_map_across_checkpoints_and_restarts) {
         if (prng.chance(1, 2)) window = files.restore(state, 1 + prng.below(500));
       }
     }
-    ASSERT_EQ(window.evicted(), 0U);
   }
 }
 

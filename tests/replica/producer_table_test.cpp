@@ -170,7 +170,7 @@ TEST(ProducerTable, agrees_with_a_dumb_version_and_goes_on_the_same_after_a_load
 }
 
 TEST(ProducerTable, a_producer_is_forgotten_after_a_day_of_log_time) {
-  ProducerTable table;
+  ProducerTable table(100);
   ProducerBatch first = batch(0, 1, 0, 1);
   first.batch.time = 1000;
   table.apply(first);
@@ -204,24 +204,53 @@ TEST(ProducerTable, a_full_table_forgets_whoever_was_silent_longest) {
   EXPECT_EQ(table.evicted(), 1u);
 }
 
+TEST(ProducerTable, counts_the_producers_of_the_last_15_minutes) {
+  Prng prng(5);
+  ProducerTable table(5000);
+  std::map<std::int64_t, WallMs> used;
+  WallMs now = 0;
+  for (std::uint64_t index = 1; index <= 30'000; ++index) {
+    now += prng.between(0, prng.chance(1, 2000) ? 2 * kProducerIdleMs : 400);
+    if (index % 100 == 0 || prng.chance(1, 2000)) {
+      ASSERT_EQ(table.count_active(now), std::ranges::count_if(used, [&](const auto& each) {
+                  return now - each.second <= kProducerIdleMs;
+                }));
+    }
+    ProducerBatch one = batch(0, 1, 0, index);
+    one.key.producer = prng.chance(1, 4) ? 0 : prng.between(0, 9999);
+    one.batch.time = used[one.key.producer] = now;
+    table.apply(one);
+  }
+  EXPECT_GT(table.evicted(), 0U);
+}
+
+TEST(ProducerTable, a_producer_from_a_clock_that_was_far_ahead_is_idle) {
+  ProducerTable table(100);
+  ProducerBatch ahead = batch(0, 1);
+  ahead.batch.time = 1'000'000'000;
+  table.apply(ahead);
+  EXPECT_EQ(table.count_active(ahead.batch.time), 1U);
+  EXPECT_EQ(table.count_active(1000), 0U);
+}
+
 TEST(ProducerTable, damaged_bytes_are_refused) {
-  ProducerTable table;
+  ProducerTable table(100);
   table.apply(batch(0, 3, 0, 7));
   std::vector<std::byte> bytes;
   table.save(PartitionId(3), bytes);
   for (std::size_t size = 0; size < bytes.size(); ++size) {
-    ProducerTable other;
+    ProducerTable other(100);
     EXPECT_FALSE(other.load(PartitionId(3), ByteView(bytes).first(size))) << size;
   }
   bytes.push_back(std::byte{0});
-  ProducerTable other;
+  ProducerTable other(100);
   EXPECT_FALSE(other.load(PartitionId(3), bytes));
 }
 
 // --- the leader's overlay -------------------------------------------------------------------------------
 
 TEST(ProducerOverlay, appended_batches_count_and_are_gone_when_dropped) {
-  ProducerTable table;
+  ProducerTable table(100);
   ProducerOverlay overlay;
   table.apply(batch(0, 10, 0, 1));
   overlay.add(table, batch(10, 10, 0, 5));
@@ -234,7 +263,7 @@ TEST(ProducerOverlay, appended_batches_count_and_are_gone_when_dropped) {
 }
 
 TEST(ProducerOverlay, holds_a_producer_until_its_last_batch_is_committed) {
-  ProducerTable table;
+  ProducerTable table(100);
   ProducerOverlay overlay(1);
   overlay.add(table, batch(0, 10, 0, 5));
   overlay.add(table, batch(10, 10, 0, 6));

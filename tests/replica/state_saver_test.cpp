@@ -29,7 +29,7 @@ SavedProducers producers_in(StateRecords records, std::uint64_t oldest) {
   checkpoint.level = kLevelOfStateRecords;
   checkpoint.state = {.oldest_producer = oldest, .tail = records.bytes()};
   EXPECT_TRUE(expand_state(checkpoint, {}, "test").has_value());
-  ProducerTable table;
+  ProducerTable table(1024);
   for (const CheckpointPartition& partition : checkpoint.partitions) {
     for (ByteReader reader(partition.memory); !reader.at_end();) {
       EXPECT_EQ(reader.number<std::uint8_t>(), std::to_underlying(Section::producers));

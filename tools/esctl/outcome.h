@@ -44,6 +44,8 @@ enum ExitCode : int {
     case Errc::closed:
     case Errc::not_leader:
     case Errc::stale_epoch:
+    case Errc::producers_full:
+    case Errc::event_ids_full:
     case Errc::out_of_order: return kExitFailure;
   }
   return kExitFailure;

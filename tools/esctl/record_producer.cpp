@@ -84,8 +84,10 @@ Status RecordProducer::refresh_leaders() {
 // Like Kafka's Java producer, it hashes a key, and otherwise stays with one partition for a batch's worth of
 // bytes.
 std::int32_t RecordProducer::choose_partition(const NewRecord& record) {
-  const std::size_t count = leaders_.at(topic_).leaders.size();
-  if (record.key) return client::partition_of(*record.key, static_cast<std::int32_t>(count));
+  const client::TopicMap& map = leaders_.at(topic_);
+  const std::size_t count = map.leaders.size();
+  if (const auto partition = client::partition_for(record, map.dedup_id, static_cast<std::int32_t>(count)))
+    return *partition;
   sticky_bytes_ += weight_of(record);
   if (sticky_bytes_ > kProducerBatchBytes) {
     sticky_bytes_ = weight_of(record);

@@ -16,7 +16,7 @@
 namespace esc::async_client {
 
 struct NewRecord {
-  // If unset, the key selects the partition as in the Java producer. Without a key, any partition is used.
+  // If unset, the key or else the event id selects the partition. Without both, any partition is used.
   std::optional<std::int32_t> partition;
   Bytes key;
   Bytes value;
@@ -36,8 +36,8 @@ struct Stored {
 //
 // Each record is stored at most once. If its outcome is uncertain, its error code is kUnknownOutcome.
 //
-// Brokers can deduplicate records by their event-id header. A record with that header is sent in a batch of
-// its own, because a broker reports only one offset per batch. The result for a duplicate is then the offset
+// In a topic that drops duplicates, a record with an event id is sent in a batch of its
+// own, because a broker reports only one offset per batch. The result for a duplicate is then the offset
 // of the original record.
 [[nodiscard]] Task<Outcome<std::vector<Stored>>> produce(Kafka& kafka, Producers& producers, WallMs now,
                                                          const std::string& topic,

@@ -17,6 +17,8 @@ using FeatureLevel = Strong<struct FeatureLevelTag, std::uint16_t>;
 inline constexpr FeatureLevel kFeatureLevelFirst{1};  // release 0.1.0, which predates feature levels
 inline constexpr FeatureLevel kFeatureLevelMax{5};    // highest level that this release supports
 inline constexpr FeatureLevel kLevelOfFences{5};      // docs/decisions/0072-catalog-fences.md
+inline constexpr FeatureLevel kLevelOfKeptProducers{5};
+inline constexpr FeatureLevel kLevelOfCopiedIds{5};
 
 // A one-line description of a feature for operators, and the feature level that enables it.
 struct FeatureLevelChange {
@@ -67,6 +69,9 @@ inline constexpr std::array kFeatureLevelChanges = {
     FeatureLevelChange{kLevelOfFences,
                        "a topic deletion or a change of topic settings is acknowledged only when no leader "
                        "can use the previous state"},
+    FeatureLevelChange{kLevelOfKeptProducers,
+                       "a Raft group holds a million idempotent producers, and evicts only idle ones"},
+    FeatureLevelChange{kLevelOfCopiedIds, "a mirror copies the event ids of topics with dedup.window.ms"},
 };
 
 }  // namespace esc

@@ -33,6 +33,8 @@ enum class Errc : std::uint8_t {
   timeout,           //
   stale_epoch,       // the producer was fenced by a newer epoch
   out_of_order,      // a producer's sequence has a gap
+  producers_full,    // every entry of the producer table is in use
+  event_ids_full,    // a deduplication window has reached dedup.window.bytes
 };
 
 [[nodiscard]] std::string_view to_string(Errc code);

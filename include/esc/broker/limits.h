@@ -29,6 +29,8 @@ enum class Limit : std::uint8_t {
   open_transactions,  // this value and the next two follow the order of replica::Participant::Uses
   transaction_event_ids,
   aborted_transactions,
+  producers,
+  event_ids,
   users,
   acls,
   quotas,
@@ -40,7 +42,7 @@ enum class Limit : std::uint8_t {
   http_users,
   http_consumers,
 };
-inline constexpr std::size_t kLimitCount = 20;
+inline constexpr std::size_t kLimitCount = 22;
 
 struct LimitUse {
   std::string_view name;  // the label in the metrics
@@ -59,9 +61,9 @@ class Limits {
 
   Limits(obs::LogSource log, obs::Scope& scope);
 
-  // Adds a measurement to the current survey. If a limit is measured once per Raft group, the highest usage
-  // is kept. The callback `largest` returns the name of the resource that uses the most. A slow callback is
-  // acceptable, because it runs only if the limit is near.
+  // Adds a measurement to the current survey. If a limit is measured several times, the highest share of its
+  // maximum is kept. The callback `largest` returns the name of the resource that uses the most. A slow
+  // callback is acceptable, because it runs only if the limit is near.
   void measure(Limit limit, std::uint64_t used, std::uint64_t maximum,
                const std::function<std::string()>& largest = {});
   // Counts and logs rejected requests. `subject` names the resource, such as "topic orders".

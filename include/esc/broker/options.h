@@ -59,6 +59,8 @@ enum class InjectedBug : std::uint8_t {
   older_catalog_loaded,      // takes the catalog of a local replica that is still catching up
   lease_before_catalog,      // starts the catalog lease before it has the catalog that the lease names
   catalog_not_relayed,       // offers its catalog to other nodes only after a Raft group has moved
+  first_batch_overtaken,     // lets an unknown producer begin at any sequence at once
+  requests_overlap,          // starts a request although an earlier one of its connection is in progress
   // A coordinator that has just lost leadership mistakes the new leader's Raft entries for its own.
   deposed_coordinator_responds,
   staged_offsets_stable  // returns a committed offset that an open transaction may change
@@ -125,6 +127,8 @@ struct BrokerOptions : catalog::NodeOptions {
   std::uint32_t request_bytes_max = 8 * 1024 * 1024;
   std::uint32_t connection_requests_max = 256;
   std::uint32_t connection_bytes_max = 8 * 1024 * 1024;
+  // The number of producers per core that can wait to begin at a sequence other than 0 (ExpectedBatches).
+  std::uint32_t expected_batches_max = 65'536;
   MoveWindow move_window{};
   std::uint64_t fetch_session_bytes = 36 * kMiB;
   // The maximum number of connections per core, or 0 if it is unknown. The event loop enforces this limit.

@@ -20,6 +20,7 @@
 
 namespace esc::broker {
 
+struct ApiRules;
 class Broker;
 class Connection;
 struct LeaderHint;
@@ -31,15 +32,16 @@ using Handler = void (*)(Broker&, Request&);
 struct Request : ListNode<Request> {
   static constexpr std::size_t kDataBuffersMax = 72;
 
-  Broker* broker = nullptr;          // the first argument of each Handler
-  Connection* connection = nullptr;  // null after the connection closes; no response is sent then
-  wire::Request header;              // views into the frame
-  ByteView frame;                    // the request's bytes, without the size prefix
-  std::uint32_t frame_bytes = 0;     // the frame size, still valid after release_frame()
-  io::ReceiveLoan loan;              // set if the frame is in a single receive buffer
-  ByteSpan assembled;                // set if the frame was copied into a pool buffer
-  RequestMemory memory;              // released when the response has been encoded
-  void* state = nullptr;             // the handler's state, allocated in `memory`
+  Broker* broker = nullptr;              // the first argument of each Handler
+  Connection* connection = nullptr;      // null after the connection closes; no response is sent then
+  wire::Request header;                  // views into the frame
+  const ApiRules* started_as = nullptr;  // null while the request waits for earlier ones of its connection
+  ByteView frame;                        // the request's bytes, without the size prefix
+  std::uint32_t frame_bytes = 0;         // the frame size, still valid after release_frame()
+  io::ReceiveLoan loan;                  // set if the frame is in a single receive buffer
+  ByteSpan assembled;                    // set if the frame was copied into a pool buffer
+  RequestMemory memory;                  // released when the response has been encoded
+  void* state = nullptr;                 // the handler's state, allocated in `memory`
   Nanos started = 0;
   io::Timer timer;
   flight::Timeline timeline;

@@ -16,9 +16,6 @@
 
 namespace esc::catalog {
 
-// The prefix of a dedup.id value that names a record header.
-inline constexpr std::string_view kIdHeaderPrefix = "header:";
-
 // A topic and a node have separate budgets under this name, so the node's value is not a topic default.
 inline constexpr std::string_view kLatencyBudgetKey = "produce.latency.budget.ms";
 // Validates and stores a value of that key. An error message begins with the value.

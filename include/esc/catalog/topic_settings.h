@@ -12,8 +12,8 @@
 
 #include "esc/base/result.h"
 #include "esc/base/units.h"
+#include "esc/dedup/window.h"
 #include "esc/wire/compression.h"
-#include "esc/wire/event_id.h"
 
 namespace esc::catalog {
 
@@ -63,8 +63,9 @@ struct TopicSettings {
 [[nodiscard]] std::optional<wire::CompressionSettings> compression_of(const TopicSettings& settings,
                                                                       wire::Codec codec);
 
-// Returns the location of the event id in a record. The result points into `settings`.
-[[nodiscard]] wire::EventIdRule event_id_rule(const TopicSettings& settings);
+[[nodiscard]] inline dedup::Limits dedup_limits(const TopicSettings& settings) {
+  return {settings.dedup_window_ms, static_cast<std::uint64_t>(settings.dedup_window_bytes)};
+}
 
 using TopicOverrides = std::vector<std::pair<std::string, std::string>>;
 

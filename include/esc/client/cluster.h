@@ -34,6 +34,7 @@ struct TopicMap {
   std::vector<Node> nodes;                        // the nodes of the cluster
   std::vector<std::int32_t> leaders;              // node id for each partition, or -1 without a leader
   wire::Uuid topic_id{};
+  std::string dedup_id{};  // see wire::MetadataResponse::Topic
 
   // Returns null if the node does not exist.
   [[nodiscard]] const Node* node(std::int32_t id) const;

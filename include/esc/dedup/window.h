@@ -5,7 +5,7 @@
 //
 // The window's current time and its Limits come from the committed Raft log entries, so every replica has
 // identical slices and files. An id expires exactly `window_ms` after the log time at which it was inserted.
-// If the window exceeds `bytes_max`, the oldest slices are removed earlier.
+// The window never removes an id earlier, so the leader must enforce `bytes_max`.
 //
 // The window performs no I/O. Lookups get on-disk entries from an EntrySource. The owner writes the data from
 // take_unflushed() and deletes the files listed by take_forgotten().
@@ -26,11 +26,14 @@ namespace esc::dedup {
 // The size charged against bytes_max for each id, covering its entry and its index slot.
 inline constexpr std::uint64_t kBytesPerId = 40;
 inline constexpr std::uint64_t kBytesMin = 1 * kMiB;
+// The window is limited because times within one of its slices are stored as 32-bit milliseconds.
+inline constexpr std::int64_t kWindowMsMax = std::int64_t{90} * 24 * 3600 * 1000;
 
 struct Limits {
   std::int64_t window_ms = 0;
   std::uint64_t bytes_max = 256 * kMiB;
   bool operator==(const Limits&) const = default;
+  [[nodiscard]] std::uint64_t ids_max() const { return bytes_max / kBytesPerId; }
 };
 
 // The location of an entry in a slice's file.
@@ -64,6 +67,10 @@ class Window {
   // with the timestamp `now` would have (see base/log_time.h). Returns `unknown` if `source` has not yet read
   // a needed entry from disk. The caller then retries later.
   [[nodiscard]] Found find(Id id, WallMs now, const Limits& limits, EntrySource& source) const;
+  // Returns the number of ids that would remain after begin(). A slice counts until its newest id expires.
+  [[nodiscard]] std::uint64_t ids_at(WallMs now, std::int64_t window_ms) const;
+  // Returns the lowest offset of such a slice, or -1 if there is none.
+  [[nodiscard]] Offset first_offset_at(WallMs now, std::int64_t window_ms) const;
 
   // --- commit, on every replica ----------------------------------------------------------------
 
@@ -83,7 +90,6 @@ class Window {
   [[nodiscard]] std::size_t generations() const { return generations_.size(); }
   [[nodiscard]] std::uint64_t memory_bytes() const;
   [[nodiscard]] std::uint64_t expired() const { return expired_; }  // number of ids removed by window_ms
-  [[nodiscard]] std::uint64_t evicted() const { return evicted_; }  // number removed early by bytes_max
 
   // Returns the entries that are not yet in files and marks them as flushed. The caller must make these
   // entries durable before it stores the metadata from save(), which refers to them. Afterward,
@@ -117,6 +123,8 @@ class Window {
  private:
   [[nodiscard]] std::int64_t slice_ms() const;
   [[nodiscard]] std::uint32_t slice_entries_max() const;
+  [[nodiscard]] std::span<const std::unique_ptr<Generation>> unexpired(WallMs now,
+                                                                       std::int64_t window_ms) const;
   void forget_oldest();
   [[nodiscard]] Generation* find_generation(std::uint64_t serial) const;
 
@@ -126,7 +134,6 @@ class Window {
   std::uint64_t ids_ = 0;
   std::uint64_t next_serial_ = 1;
   std::uint64_t expired_ = 0;
-  std::uint64_t evicted_ = 0;
   std::vector<std::uint64_t> forgotten_;
   // The files that the saved metadata lists. This member is used only during loading.
   std::vector<File> files_;

@@ -23,6 +23,12 @@ struct Appended {
   Index branch{0};
 };
 
+// The use of a Raft group's producer table, in pairs of producer and partition. Idle pairs do not count.
+struct ProducerUse {
+  std::uint32_t active = 0;
+  std::uint32_t maximum = 0;
+};
+
 // The state of one idempotent producer in a partition.
 struct ProducerInfo {
   std::int64_t id = -1;

@@ -75,6 +75,9 @@ enum class InjectedBug : std::uint8_t {
   retention_without_lease,   // applies retention without a catalog lease
   compaction_without_lease,  // compacts without a catalog lease
   leads_without_lease,       // keeps the leadership although only other voters have a catalog lease
+  active_producer_evicted,   // admits a new producer although the table has no idle entry
+  event_ids_evicted,         // makes room for new event ids by forgetting the window
+  event_ids_not_copied,      // appends the batches of a mirror without their event ids
 };
 
 }  // namespace esc::replica

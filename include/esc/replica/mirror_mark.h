@@ -8,6 +8,8 @@
 #include "esc/base/bytes.h"
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
+#include "esc/dedup/window.h"
+#include "esc/wire/event_id.h"
 
 namespace esc::replica {
 
@@ -51,6 +53,14 @@ struct MirrorMark {
   }
 };
 
+// Describes which copied records have their event id in the source's deduplication window.
+struct CopiedIds {
+  Offset from{-1};  // the first such record, or -1 if there is none
+  wire::EventIdRule rule{};
+  dedup::IdKey key{};
+  dedup::Limits limits{};
+};
+
 struct CopyChange {
   Index since;  // the condition of every change: the partition follows, and its mark has this index
 
@@ -63,6 +73,7 @@ struct CopyChange {
   bool diverged = false;
   Offset skip_to{-1};
   ByteView batches{};  // must have valid checksums and no producer, and continue the log without a gap
+  CopiedIds ids{};
   std::int32_t source_epoch = -1;
   bool lacks_tombstones = false;
   bool confirms = false;

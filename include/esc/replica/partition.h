@@ -74,6 +74,11 @@ struct PartitionIds {
   // Maps each event id of an open transaction to the index of the entry that began the transaction in this
   // Raft group. Only the leader maintains this map.
   dedup::Pending undecided;
+
+  // Returns the number of ids that count against dedup.window.bytes.
+  [[nodiscard]] std::uint64_t used(WallMs now, std::int64_t window_ms) const {
+    return window.ids_at(now, window_ms) + pending.size();
+  }
 };
 
 // Selects consumers by isolation level: read_uncommitted, read_committed or both.

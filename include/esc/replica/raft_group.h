@@ -90,9 +90,10 @@ class RaftGroup final {
   // because the value in the batch header may be wrong. A transactional batch requires `writer`, and the call
   // can then also return the errors of Participant::enter().
   //
-  // The error already_exists means that another open transaction has one of the ids. The error busy means
-  // that the ring is full or that stored ids must first be read from disk. After busy, retry this batch
-  // before appending any other batch with event ids to this Raft group.
+  // The errors producers_full and event_ids_full mean that the batch needs room that only time or a higher
+  // limit can make. The error already_exists means that another open transaction has one of the ids. The
+  // error busy means that the ring is full or that stored ids must first be read from disk. After busy, retry
+  // this batch before appending any other batch with event ids to this Raft group.
   [[nodiscard]] std::expected<Appended, Errc> append_batch(Partition& partition, ByteView batch,
                                                            const BatchIds& ids = {},
                                                            std::optional<WallMs> max_timestamp = {},
@@ -268,10 +269,15 @@ class RaftGroup final {
   [[nodiscard]] EpochEnd end_of_epoch(const Partition& partition, std::int32_t epoch) const;
   // Returns the number of tracked idempotent producers.
   [[nodiscard]] std::uint32_t producers() const;
-  // Returns how many unexpired producers have been evicted from the producer table to make room for others.
-  [[nodiscard]] std::uint64_t producers_evicted() const;
+  [[nodiscard]] ProducerUse producer_use();
+  // Returns true if the partition has a committed or uncommitted batch of the producer in its table.
+  [[nodiscard]] bool knows_producer(PartitionId partition, std::int64_t producer) const;
   // Returns the committed state of the partition's idempotent producers.
   [[nodiscard]] std::vector<ProducerInfo> producers_of(const Partition& partition) const;
+  // Returns the number of event ids that count against the partition's dedup.window.bytes.
+  [[nodiscard]] std::uint64_t event_ids_used(const Partition& partition, std::int64_t window_ms) const;
+  // Returns an offset below which all event ids have expired, or -1 if the partition has no others.
+  [[nodiscard]] Offset first_event_id(const Partition& partition, std::int64_t window_ms) const;
   // Collects deduplication metrics by iterating over all partitions.
   [[nodiscard]] EventIdStats event_id_stats() const;
   // Reports a checksum failure in stored data. `what` names the file and position. In a cluster of three or

@@ -58,6 +58,10 @@ struct RaftGroupOptions {
   // size of the map in which compaction tracks record keys, at 32 bytes per key.
   std::uint64_t compaction_bytes_per_second = 16 * kMiB;
   std::uint64_t compaction_memory_bytes = 16 * kMiB;
+  // The limits on the pairs of producer and partition, and on the leader epochs of a partition. All replicas
+  // must have the same limits, so only tests and the simulator change them.
+  std::uint32_t producers_max = 1 << 20;
+  std::uint32_t epochs_max = 256;
   std::uint64_t seed = 1;
   BugInjection<raft::InjectedBug> injected_bug;    // simulator only: a bug in raft::Core
   BugInjection<InjectedBug> replica_injected_bug;  // simulator only: a bug in this module

@@ -42,7 +42,6 @@ struct EventIdStats {
   std::uint64_t ids = 0;  // event ids currently tracked
   std::uint64_t memory_bytes = 0;
   std::uint64_t expired = 0;  // ids removed at the end of the deduplication window
-  std::uint64_t evicted = 0;  // ids removed early to stay within dedup.window.bytes
   std::uint64_t file_reads = 0;
 };
 

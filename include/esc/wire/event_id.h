@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -19,6 +20,14 @@ namespace esc::wire {
 struct EventIdRule {
   bool key = false;         // if true, the record key is the id
   std::string_view header;  // otherwise the id is the first header with this name
+
+  // Parses a value of dedup.id: "key" or "header:NAME". The result points into `text`.
+  [[nodiscard]] static std::optional<EventIdRule> parse(std::string_view text) {
+    constexpr std::string_view kPrefix = "header:";
+    if (text == "key") return EventIdRule{.key = true, .header = {}};
+    if (!text.starts_with(kPrefix) || text == kPrefix) return std::nullopt;
+    return EventIdRule{.key = false, .header = text.substr(kPrefix.size())};
+  }
 };
 
 // Sets `id` to the record's event id, or to nullopt if the id is missing, null or empty. Scans all headers

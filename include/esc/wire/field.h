@@ -15,6 +15,9 @@
 namespace esc::wire {
 
 inline constexpr std::int16_t kNever = std::numeric_limits<std::int16_t>::max();
+// The tag of escd's own field in a struct of Kafka. Kafka numbers its tags from 0. A response has such a
+// field only if the request asks for it.
+inline constexpr std::uint32_t kOwnTag = 20'000;
 
 // The inclusive range of versions that have a field. In versions before nullable_since, the decoder rejects a
 // null and the encoder writes it as an empty value.

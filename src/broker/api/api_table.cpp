@@ -57,18 +57,19 @@ constexpr auth::Operation kMayAlter = auth::Operation::alter;
   }
 
 constexpr std::array<ApiRules, wire::kApis.size()> kApiRules = {
-    ESC_API(produce, kAclPerResource, .quota = catalog::QuotaKind::produced_bytes),
-    ESC_API(fetch, kAclPerResource, .quota = catalog::QuotaKind::fetched_bytes),
+    ESC_API(produce, kAclPerResource, .overlap = Overlap::pipelined,
+            .quota = catalog::QuotaKind::produced_bytes),
+    ESC_API(fetch, kAclPerResource, .overlap = Overlap::all, .quota = catalog::QuotaKind::fetched_bytes),
     ESC_API(list_offsets, kAclPerResource),
     // The handler decides whether to wait for the catalog, because the request may list only brokers.
     ESC_API(metadata, kAclPerResource, .needs_current_catalog = false, .is_lookup = true),
-    ESC_API(offset_commit, kAclPerResource),
+    ESC_API(offset_commit, kAclPerResource, .overlap = Overlap::pipelined),
     ESC_API(offset_fetch, kAclPerResource),
     ESC_API(find_coordinator, kAclPerResource, .is_lookup = true),
-    ESC_API(join_group, kAclPerResource),
+    ESC_API(join_group, kAclPerResource, .overlap = Overlap::all),
     ESC_API(heartbeat, kAclPerResource),
     ESC_API(leave_group, kAclPerResource),
-    ESC_API(sync_group, kAclPerResource),
+    ESC_API(sync_group, kAclPerResource, .overlap = Overlap::all),
     ESC_API(describe_groups, kAclPerResource),
     ESC_API(list_groups, kAclPerResource),
     ESC_API(sasl_handshake, kNoAcl, .before_authentication = true, .needs_current_catalog = false),

@@ -37,6 +37,9 @@ wire::ErrorCode validate_api_versions(const CoreContext& context, std::int16_t v
 
 void handle_request(Broker& broker, Request& request) {
   if (request.connection != nullptr) request.connection->note_client_id(request.header.client_id);
+  // The authentication may have been revoked while the request waited for its turn.
+  if (request.connection != nullptr && request.connection->login().over)
+    return redirect_client(broker.context(), broker.request_manager(), request);
   const bool needs_authentication = request.connection != nullptr && request.connection->login().missing;
   if (needs_authentication && !api_rules(request.header).before_authentication) {
     const bool was_here = request.connection->login().done != nullptr;

@@ -70,6 +70,8 @@ class ResponseList {
     answer.log_start_offset = item.log_start.value();
     answer.preferred_read_replica = to_wire(item.read_replica);
     answer.records.bytes = item.records;
+    if (!item.records.empty() && item.first_event_id >= Offset(0))
+      answer.dedup_window = dedup_window(context, item);
     LeaderHints::note(request_, item.group, item.code, answer.current_leader);
     if (!item.records.empty() && std::exchange(topics_noted_, topics_used_) != topics_used_)
       note_topic(context);
@@ -92,12 +94,20 @@ class ResponseList {
   }
 
  private:
+  [[nodiscard]] const TopicView* current_topic(const CoreContext& context) const {
+    const auto& topic = topics_[topics_used_ - 1];
+    return find_topic(context.cluster(), request_.header.version >= kTopicIdsSince, topic.topic_id,
+                      topic.topic);
+  }
   void note_topic(const CoreContext& context) {
     if (request_.timeline.topics.full()) return;
-    const auto& topic = topics_[topics_used_ - 1];
-    const bool by_id = request_.header.version >= kTopicIdsSince;
-    if (const TopicView* view = find_topic(context.cluster(), by_id, topic.topic_id, topic.topic))
-      request_.timeline.add_topic({.topic = view->hash});
+    if (const TopicView* view = current_topic(context)) request_.timeline.add_topic({.topic = view->hash});
+  }
+  [[nodiscard]] wire::FetchResponse::DedupWindow dedup_window(const CoreContext& context,
+                                                              const FetchItem& item) const {
+    const TopicView* const view = current_topic(context);
+    if (view == nullptr) return {};
+    return {item.first_event_id.value(), view->settings.dedup_window_ms, view->settings.dedup_id};
   }
 
   Request& request_;
@@ -166,6 +176,7 @@ void handle_fetch(Broker& broker, Request& request) {
     call.request = &request;
     call.rack = state->rack;
     call.reader = state->reader();
+    call.wants_dedup_window = fetch->wants_dedup_window && state->committed_only;
   }
   if (!take_items(broker, request, *fetch, by_id, *session, *state)) return no_memory(broker, request);
   request.connection->count_calls(state->parts, &has_partitions);

@@ -48,6 +48,7 @@ struct Builder {
   Request& request;
   std::span<const Replicas> replicas;  // indexed by Raft group
   bool operations = false;             // include authorized operations
+  bool dedup_id = false;               // include dedup.id
   bool failed = false;
   std::size_t orders_seen = 0;  // position in the topic creations, which are in request order
 
@@ -56,6 +57,7 @@ struct Builder {
     wire::MetadataResponse::Topic answer;
     answer.name = known.name;
     answer.topic_id = to_uuid(known.id);
+    if (dedup_id && view.settings.dedup_window_ms > 0) answer.dedup_id = view.settings.dedup_id;
     if (operations) {
       answer.topic_authorized_operations =
           access.authorized_operations(auth::ResourceType::topic, known.name);
@@ -231,7 +233,8 @@ void respond_to_metadata(Broker& broker, Request& request, const wire::MetadataR
     return;
   }
   const Access access(broker.context(), request);
-  Builder builder{cluster, access, request, replicas, asked.include_topic_authorized_operations};
+  Builder builder{
+      cluster, access, request, replicas, asked.include_topic_authorized_operations, asked.include_dedup_id};
   std::size_t at = 0;
   if (all) {
     for (const auto& [name, view] : cluster.topics())

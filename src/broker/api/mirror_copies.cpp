@@ -71,8 +71,20 @@ bool are_valid_copies(ByteView records, std::int64_t end) {
   return batches.end_reason() == Errc::ok;
 }
 
-void prepare_copy(const ClusterView& cluster, const wire::CopyRecordsRequest::Partition& asked,
+// The source's settings apply, because the copy gets a change of them only in the mirror's next round.
+replica::CopiedIds copied_ids(const CoreContext& context, const TopicView& view,
+                              const wire::FetchResponse::DedupWindow& window) {
+  const auto rule = wire::EventIdRule::parse(window.id);
+  if (!rule || window.window_ms <= 0) return {};
+  dedup::Limits limits = catalog::dedup_limits(view.settings);
+  limits.window_ms = std::min(window.window_ms, dedup::kWindowMsMax);
+  return {Offset(window.first_offset), *rule,
+          dedup::make_key(view.topic->id, as_bytes(context.options().cluster_id)), limits};
+}
+
+void prepare_copy(const CoreContext& context, const wire::CopyRecordsRequest::Partition& asked,
                   CopyItem& item) {
+  const ClusterView& cluster = context.cluster();
   const TopicView* const view = cluster.find(TopicId(asked.topic_id.bytes));
   if (!locate(view, asked.index, item)) return;
   const catalog::Mirror* const mirror = cluster.catalog().find_mirror(view->topic->source.mirror);
@@ -87,6 +99,7 @@ void prepare_copy(const ClusterView& cluster, const wire::CopyRecordsRequest::Pa
                  .diverged = asked.diverged,
                  .skip_to = Offset(asked.skip_to),
                  .batches = asked.records,
+                 .ids = copied_ids(context, *view, asked.dedup_window),
                  .source_epoch = asked.source_epoch,
                  .lacks_tombstones = asked.lacks_tombstones,
                  .confirms = asked.confirms,
@@ -277,7 +290,7 @@ void handle_copy_records(Broker& broker, Request& request) {
   state->response.partitions = answers;
   for (std::size_t i = 0; i < answers.size(); ++i) {
     state->items[i].answer = &answers[i];
-    prepare_copy(context.cluster(), asked->partitions[i], state->items[i]);
+    prepare_copy(context, asked->partitions[i], state->items[i]);
   }
   state->send<&visit_items<CopyPart, &visit_copy>, &finish_copy_records>(context.router(), request);
 }

@@ -43,8 +43,12 @@ void LimitSurvey::do_work(Nanos now) {
   for (replica::RaftGroup* const group : context_.local_groups()) {
     const RaftGroupId id = group->id();
     disk_full = disk_full || group->disk_full();
+    // A follower counts too, so that its count is current when it is elected.
+    const replica::ProducerUse producers = group->producer_use();
     // Only the leader enforces the limits of a Raft group.
     if (!group->leading()) continue;
+    context_.limits().measure(Limit::producers, producers.active, producers.maximum);
+    measure_event_ids(*group);
     measure_transactions(group->participant());
     if (id >= RaftGroupId(context_.options().first_groups())) continue;
     if (id == catalog::kCatalogGroup) measure_catalog();
@@ -120,6 +124,17 @@ void LimitSurvey::measure_transactions(replica::Participant& participant) {
     });
     if (uses[i].rejections > 0)
       limits.reject(limit, "producer id " + std::to_string(uses[i].rejected), uses[i].rejections);
+  }
+}
+
+void LimitSurvey::measure_event_ids(const replica::RaftGroup& group) {
+  for (const replica::Partition* const partition : group.partitions()) {
+    if (partition->memory().ids == nullptr) continue;
+    const TopicView* const view = context_.cluster().find(std::string_view(partition->identity().topic));
+    if (view == nullptr || view->settings.dedup_window_ms <= 0) continue;
+    const dedup::Limits window = catalog::dedup_limits(view->settings);
+    context_.limits().measure(Limit::event_ids, group.event_ids_used(*partition, window.window_ms),
+                              window.ids_max(), [&] { return "topic " + view->topic->name; });
   }
 }
 

@@ -24,6 +24,7 @@ class LimitSurvey {
   void measure_consumer_groups(RaftGroupId id);
   void measure_transactional_ids(RaftGroupId id);
   void measure_transactions(replica::Participant& participant);
+  void measure_event_ids(const replica::RaftGroup& group);
   void measure_connections();
   void measure_http();
   void log_exhausted_inodes();

@@ -16,6 +16,8 @@ constexpr std::array<std::string_view, kLimitCount> kLimitNames = {
     "open_transactions",
     "transaction_event_ids",
     "aborted_transactions",
+    "producers",
+    "event_ids",
     "users",
     "acls",
     "quotas",
@@ -28,6 +30,10 @@ constexpr std::array<std::string_view, kLimitCount> kLimitNames = {
     "http_consumers",
 };
 constexpr Nanos kRejectionShownFor = 300 * kSecond;
+
+double share(std::uint64_t used, std::uint64_t maximum) {
+  return maximum == 0 ? 0 : static_cast<double>(used) / static_cast<double>(maximum);
+}
 
 bool is_near_limit(const LimitUse& use) {
   return use.maximum > 0 && use.used * 100 >= use.maximum * Limits::kNearPercent;
@@ -51,7 +57,7 @@ Limits::Limits(obs::LogSource log, obs::Scope& scope) : log_(log) {
 void Limits::measure(Limit limit, std::uint64_t used, std::uint64_t maximum,
                      const std::function<std::string()>& largest) {
   LimitUse& use = rows_[std::to_underlying(limit)].measured;
-  if (use.maximum > 0 && used <= use.used) return;
+  if (use.maximum > 0 && share(used, maximum) <= share(use.used, use.maximum)) return;
   use = {.name = {}, .used = used, .maximum = maximum};
   if (largest && is_near_limit(use)) use.largest = largest();
 }

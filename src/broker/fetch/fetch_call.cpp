@@ -36,6 +36,12 @@ void list_aborted(FetchCall& call, FetchItem& item) {
   call.aborted->emplace_back(&item, std::move(ranges));
 }
 
+void find_first_event_id(const CoreContext& context, FetchItem& item) {
+  const replica::Partition& partition = *item.replica->find(item.partition);  // list_aborted() has checked it
+  if (const TopicView* const view = context.cluster().find(partition.identity().topic_id))
+    item.first_event_id = item.replica->first_event_id(partition, view->settings.dedup_window_ms);
+}
+
 void on_item_read(replica::PartitionRead& op, Errc code) {
   auto& read = *static_cast<FetchRead*>(op.context);
   FetchCall& call = *read.call;
@@ -109,6 +115,8 @@ void end_read(FetchCall& call) {
   // records.
   for (; first != nullptr; first = first->next) {
     if (call.reader == replica::Readers::of_committed) list_aborted(call, *first);
+    if (call.wants_dedup_window && !first->records.empty())
+      find_first_event_id(call.owner->context(), *first);
     if (call.bytes_needed == 0) call.bytes_read += first->records.size();
   }
   call.owner->context().router().reply(call);

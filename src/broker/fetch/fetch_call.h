@@ -47,8 +47,9 @@ struct FetchItem : FetchPosition {
   Offset high_watermark{-1};
   Offset last_stable{-1};
   Offset log_start{-1};
-  Offset until{-1};    // read limit: high_watermark, or last_stable for read_committed
-  Offset skip_to{-1};  // the search found no visible record before this offset; -1 if not searched
+  Offset until{-1};           // read limit: high_watermark, or last_stable for read_committed
+  Offset skip_to{-1};         // the search found no visible record before this offset; -1 if not searched
+  Offset first_event_id{-1};  // only with FetchCall::wants_dedup_window
   ByteView records;
   // The aborted transactions that overlap `records`. The array is in the request's memory.
   std::span<const AbortedRange> aborted;
@@ -86,6 +87,7 @@ struct FetchCall : Part<FetchItem, Fetches>, ListNode<FetchCall> {
   CoreWatch* watch = nullptr;               // the session's waiters, or null without a session
   std::uint64_t bytes_wanted = 0;           // the wait ends when this many bytes are ready
   replica::Readers reader = replica::Readers::of_uncommitted;
+  bool wants_dedup_window = false;
   ClientRack rack;
   // State of the wait for records.
   std::uint64_t bytes_ready = 0;

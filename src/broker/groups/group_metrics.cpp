@@ -21,7 +21,6 @@ void add(replica::EventIdStats& all, const replica::EventIdStats& stats) {
   all.ids += stats.ids;
   all.memory_bytes += stats.memory_bytes;
   all.expired += stats.expired;
-  all.evicted += stats.evicted;
   all.file_reads += stats.file_reads;
 }
 
@@ -62,15 +61,12 @@ GroupMetrics::EventIds::EventIds(obs::Scope& scope)
                       "Event ids in the deduplication windows of all replicas on this node.")),
       memory_bytes(scope.gauge("esc_dedup_memory_bytes", "Memory used by deduplication windows.")),
       expired{scope.counter("esc_dedup_expired_ids_total", "Event ids that expired after dedup.window.ms.")},
-      evicted{scope.counter("esc_dedup_evicted_ids_total",
-                            "Event ids evicted early because the window reached dedup.window.bytes.")},
       file_reads{scope.counter("esc_dedup_file_reads_total", "Blocks of event ids read from files.")} {}
 
 void GroupMetrics::EventIds::follow(const replica::EventIdStats& stats) {
   set(ids, stats.ids);
   set(memory_bytes, stats.memory_bytes);
   expired.follow(stats.expired);
-  evicted.follow(stats.evicted);
   file_reads.follow(stats.file_reads);
 }
 

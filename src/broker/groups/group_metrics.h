@@ -47,7 +47,7 @@ class GroupMetrics {
     void follow(const replica::EventIdStats& stats);
     obs::Gauge& ids;
     obs::Gauge& memory_bytes;
-    Followed expired, evicted, file_reads;
+    Followed expired, file_reads;
   };
   // This node's metrics for one Raft group.
   struct RaftGroup {

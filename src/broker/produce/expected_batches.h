@@ -1,84 +1,47 @@
-// Preserves the order of an idempotent producer's batches after a retriable error (a new leader, missing
-// replicas or a full disk).
+// Decides with which batch a producer may begin in a partition that has no state for it.
 //
-// If a partition has no state for a producer yet, it accepts any sequence number from that producer. Suppose
-// that the producer's first batch is rejected and its second batch is stored. The retry of the first batch is
-// then out of order, which is a fatal error in librdkafka. This class remembers the rejected batch, so that
-// later batches are rejected too until the retry arrives. Once the partition has state for the producer, the
-// normal sequence check is enough.
+// Such a producer does not always begin at sequence 0. Its state may have expired, its topic may have been
+// created again, or it may come from another cluster. But a higher sequence can also mean that an earlier
+// batch was rejected or is still on its way to another node. If the partition stored the later batch, the
+// retry of the earlier one would be out of order.
 //
-// The client might never retry, so an entry expires after kTimeout. That is longer than the clients' retry
-// backoff.
+// Clients retry from their oldest unacknowledged batch. So a sequence other than 0 is rejected at first, and
+// admitted when it returns as the lowest one. A missing entry only delays a producer.
 //
-// Threading: the core of the partition's Raft group. Memory: at most kMax entries.
+// Threading: the core of the partition's Raft group. Memory: about 80 bytes for each of `size_max` entries.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
-#include <limits>
-#include <vector>
+#include <map>
+#include <utility>
 
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
-#include "esc/wire/error_code.h"
 #include "esc/wire/record_batch.h"
 
 namespace esc::broker {
 
 class ExpectedBatches {
  public:
-  static constexpr Nanos kTimeout = 2 * kSecond;
-  static constexpr std::size_t kMax = 1'000;
+  explicit ExpectedBatches(std::size_t size_max) : size_max_(size_max) {}
 
-  // Returns the error of an earlier batch that the producer must resend first, or NONE if there is no such
-  // batch.
-  [[nodiscard]] wire::ErrorCode comes_too_early(PartitionId partition, wire::BatchView batch, Nanos now) {
-    if (expected_.empty()) return wire::ErrorCode::none;
-    std::erase_if(expected_, [now](const Expected& each) { return now >= each.until; });
-    const auto first = find(partition, batch);
-    const bool is_behind = first != expected_.end() && first->epoch == batch.producer_epoch() &&
-                           follows(batch.base_sequence(), first->sequence);
-    return is_behind ? first->rejected : wire::ErrorCode::none;
-  }
-  // Records the result of an attempt to append the batch.
-  void evaluated(PartitionId partition, wire::BatchView batch, wire::ErrorCode code, Nanos now) {
-    const bool comes_again = code == wire::ErrorCode::not_leader_or_follower ||
-                             code == wire::ErrorCode::not_enough_replicas ||
-                             code == wire::ErrorCode::request_timed_out;
-    if ((expected_.empty() && !comes_again) || !batch.has_producer_id()) return;
-    const auto known = find(partition, batch);
-    const bool is_older = known != expected_.end() && known->epoch == batch.producer_epoch() &&
-                          follows(known->sequence, batch.base_sequence());
-    if (!comes_again && is_older) return;  // a duplicate of an older batch
-    if (known != expected_.end()) expected_.erase(known);
-    if (!comes_again || expected_.size() == kMax) return;
-    expected_.push_back({partition, batch.producer_id(), batch.producer_epoch(), batch.base_sequence(), code,
-                         now + kTimeout});
-  }
+  // Returns true if the producer may begin with `batch`. Call it for every batch of an unknown producer, even
+  // if it fails for another reason. `unseen_at` is the last time at which the client's connection rejected a
+  // batch that this function did not see.
+  [[nodiscard]] bool admits(PartitionId partition, wire::BatchView batch, Nanos unseen_at, Nanos now);
 
  private:
-  // Returns true if `sequence` comes after `other`. Sequence numbers wrap from 2147483647 to 0.
-  [[nodiscard]] static bool follows(std::int32_t sequence, std::int32_t other) {
-    const std::uint32_t distance =
-        (static_cast<std::uint32_t>(sequence) - static_cast<std::uint32_t>(other)) &
-        std::uint32_t{std::numeric_limits<std::int32_t>::max()};
-    return distance != 0 && distance < (std::uint32_t{1} << 30);
-  }
   struct Expected {
-    PartitionId partition;
-    std::int64_t producer = 0;
     std::int16_t epoch = 0;
     std::int32_t sequence = 0;
-    wire::ErrorCode rejected = wire::ErrorCode::none;
-    Nanos until = 0;
+    Nanos seen_at = 0;
   };
-  [[nodiscard]] std::vector<Expected>::iterator find(PartitionId partition, wire::BatchView batch) {
-    return std::ranges::find_if(expected_, [&](const Expected& each) {
-      return each.partition == partition && each.producer == batch.producer_id();
-    });
-  }
 
-  std::vector<Expected> expected_;
+  [[nodiscard]] bool make_room(Nanos now);
+
+  std::size_t size_max_;
+  std::map<std::pair<PartitionId, std::int64_t>, Expected> expected_;  // by partition and producer
+  Nanos next_sweep_ = 0;
 };
 
 }  // namespace esc::broker

@@ -24,6 +24,8 @@ wire::ErrorCode to_error_code(Errc code) {
     case Errc::timeout:
     case Errc::busy: return wire::ErrorCode::request_timed_out;
     // Every client retries this error, and it is accurate because too few durable copies could be made.
+    case Errc::producers_full:
+    case Errc::event_ids_full:
     case Errc::no_space: return wire::ErrorCode::not_enough_replicas;
     default: return wire::ErrorCode::kafka_storage_error;
   }
@@ -110,6 +112,16 @@ void reject_held(ProduceItem& item, Errc why) {
                         : "the producer's previous transaction has not yet completed on this partition";
 }
 
+void report_limit(CoreContext& context, const replica::Partition& partition, ProduceItem& item, Errc why) {
+  const bool for_ids = why == Errc::event_ids_full;
+  item.reason = for_ids
+                    ? "the partition's deduplication window is full; raise dedup.window.bytes or lower "
+                      "dedup.window.ms"
+                    : "too many idempotent producers have written in the last 15 minutes; reuse producers";
+  context.limits().reject(for_ids ? Limit::event_ids : Limit::producers,
+                          "topic " + partition.identity().topic);
+}
+
 // Returns true once the transaction coordinator has accepted or rejected the batch, or the wait has timed
 // out.
 bool has_standing(CoreContext& context, ProduceItem& item, bool in_time) {
@@ -145,7 +157,7 @@ bool awaits_transaction(CoreContext& context, const ProduceCall& call) {
 }
 
 // Appends or rejects one item. Returns false if the ring is full and the item must be retried.
-bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
+bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item, bool may_be_next) {
   replica::RaftGroup& group = *item.replica;
   replica::Partition* partition = group.find(item.partition);
   if (partition == nullptr) {
@@ -166,6 +178,11 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
       return true;
     }
   }
+  if (!may_be_next && group.leading()) {
+    item.code = wire::ErrorCode::not_enough_replicas;
+    item.reason = "the partition has no earlier batch from this producer; retry from the oldest batch";
+    return true;
+  }
   const bool may_wait = context.env().clock.now() < call.deadline;
   const auto appended =
       group.append_batch(*partition, item.batch, item.ids, item.max_timestamp, item.writer());
@@ -174,6 +191,8 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
     item.code = to_error_code(appended.error());
     if (appended.error() == Errc::timeout || appended.error() == Errc::already_exists)
       reject_held(item, appended.error());
+    if (appended.error() == Errc::producers_full || appended.error() == Errc::event_ids_full)
+      report_limit(context, *partition, item, appended.error());
     if (item.rejected_by_sequence()) return confirm_rejection(group, call, item) || !may_wait;
     return true;
   }
@@ -199,27 +218,16 @@ bool try_item(CoreContext& context, ProduceCall& call, ProduceItem& item) {
 }
 
 // For a known producer the sequence check detects gaps, even if another node was the leader in between.
-bool knows_producer(const ProduceItem& item, std::int64_t producer) {
-  const replica::RaftGroup& group = *item.replica;
-  const replica::Partition* const partition = group.find(item.partition);
-  return partition != nullptr &&
-         std::ranges::any_of(group.producers_of(*partition),
-                             [producer](const replica::ProducerInfo& each) { return each.id == producer; });
-}
-
+// In version 2 of the transaction protocol, the Raft group itself requires sequence 0 from an unknown one.
 bool append_item(CoreContext& context, ExpectedBatches& expected, ProduceCall& call, ProduceItem& item) {
   const wire::BatchView batch = *wire::BatchView::parse(item.batch);
-  const Nanos now = context.env().clock.now();
-  item.code = expected.comes_too_early(item.partition, batch, now);
-  if (item.code != wire::ErrorCode::none && !knows_producer(item, batch.producer_id())) {
-    item.reason = "an earlier batch from this producer was rejected and must be resent first";
-    return true;
-  }
-  if (authorization_changed(context, call, item))
-    item.code = wire::ErrorCode::request_timed_out;
-  else if (!try_item(context, call, item))
-    return false;
-  expected.evaluated(item.partition, batch, item.code, now);
+  const bool may_be_next =
+      !batch.has_producer_id() || (item.writer() != nullptr && item.writer()->second_version) ||
+      item.replica->knows_producer(item.partition, batch.producer_id()) ||
+      expected.admits(item.partition, batch, call.unseen_at, context.env().clock.now()) ||
+      context.options().injected_bug == InjectedBug::first_batch_overtaken;
+  if (!authorization_changed(context, call, item)) return try_item(context, call, item, may_be_next);
+  item.code = wire::ErrorCode::request_timed_out;
   return true;
 }
 

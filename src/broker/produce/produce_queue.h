@@ -102,6 +102,7 @@ struct ProduceCall : Part<ProduceItem, ProduceQueue>, ListNode<ProduceCall> {
   ProduceItem* cursor = nullptr;  // next to append
   Nanos started = 0;              // arrival time of the request
   Nanos deadline = 0;
+  Nanos unseen_at = 0;             // see ExpectedBatches::admits()
   GroupCommit* commits = nullptr;  // one for each Raft group to which the call has appended
   std::uint32_t uncommitted = 0;   // Raft groups that have yet to commit
   // True if the request has no other call and this call runs on the connection's core. The request buffer can
@@ -113,7 +114,9 @@ struct ProduceCall : Part<ProduceItem, ProduceQueue>, ListNode<ProduceCall> {
 class ProduceQueue {
  public:
   ProduceQueue(CoreContext& context, RequestManager& request_manager)
-      : context_(context), request_manager_(request_manager) {}
+      : context_(context),
+        request_manager_(request_manager),
+        expected_(context.options().expected_batches_max) {}
 
   // Appends the call's batches now, or queues the call until that is possible.
   void run(ProduceCall& call);

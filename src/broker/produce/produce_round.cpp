@@ -29,6 +29,20 @@ std::span<const wire::ProduceResponse::RecordError> blame(Request& request, cons
   return errors;
 }
 
+bool will_be_retried(const ProduceItem& item) {
+  using enum wire::ErrorCode;
+  return item.code == unknown_topic_or_partition || item.code == unknown_topic_id ||
+         item.code == not_leader_or_follower || item.code == request_timed_out ||
+         item.code == corrupt_message;
+}
+
+// Returns the last time at which the connection has rejected a batch that its client will send again.
+Nanos note_rejections(Connection* connection, std::span<const ProduceItem> items, Nanos now) {
+  if (connection == nullptr || connection->has_dropped_request()) return INT64_MAX;
+  if (std::ranges::any_of(items, will_be_retried)) connection->batch_rejected_at = now;
+  return connection->batch_rejected_at;
+}
+
 }  // namespace
 
 ProduceTerms make_terms(CoreContext& context, const Request& request, std::int16_t acks,
@@ -145,8 +159,10 @@ void ProduceRound::send(const ProducePath& path, Request& of, const ProduceTerms
 void ProduceRound::go_on(CoreContext& core) {
   Router& router = core.router();
   request->timeline.validated = core.env().clock.now();
+  const Nanos unseen_at = note_rejections(request->connection, items, request->timeline.validated);
   const std::uint32_t used = split(router, items, parts);
   for (ProduceCall& call : parts) {
+    call.unseen_at = unseen_at;
     call.request = request;
     call.started = request->started;
     call.connection = connection;

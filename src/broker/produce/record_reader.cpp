@@ -4,6 +4,7 @@
 #include <cstring>
 #include <memory>
 
+#include "esc/dedup/id_block.h"
 #include "esc/wire/event_id.h"
 #include "esc/wire/record_checks.h"
 #include "esc/wire/whole_records.h"
@@ -18,8 +19,6 @@ constexpr std::size_t kPlainBytesHere = 512 * 1024;
 constexpr std::size_t kRecompressBytesHere = 8 * 1024;
 // Recompression holds one whole batch in memory. The limit is twice the largest message size.
 constexpr std::size_t kRecompressedBytesMax = 64 * kMiB;
-// The event ids (16 bytes each) must fit in one WAL frame together with the batch.
-constexpr std::size_t kDedupRecordsMax = 65'536;
 
 constexpr wire::BatchVerdict kNoMemoryVerdict{wire::ErrorCode::request_timed_out,
                                               "not enough memory; try again"};
@@ -175,7 +174,7 @@ wire::BatchVerdict RecordReader::read_ids(RequestMemory& memory, const TopicView
                                           const wire::ProduceBatchLimits& limits, wire::BatchView batch,
                                           ByteView records, ProduceItem& item) {
   const auto count = static_cast<std::size_t>(batch.record_count());
-  if (count > kDedupRecordsMax)
+  if (count > dedup::kBatchRecordsMax)
     return {wire::ErrorCode::message_too_large,
             "a batch can have at most 65536 records in a topic with dedup.window.ms"};
   const std::span<dedup::Id> ids = memory.allocate<dedup::Id>(count);
@@ -183,15 +182,12 @@ wire::BatchVerdict RecordReader::read_ids(RequestMemory& memory, const TopicView
   const dedup::IdKey key = dedup::make_key(view.topic->id, as_bytes(context_.options().cluster_id));
   bool any = false;
   const wire::BatchVerdict verdict = wire::check_event_ids(
-      batch, records, limits, catalog::event_id_rule(view.settings),
+      batch, records, limits, *wire::EventIdRule::parse(view.settings.dedup_id),
       [&](std::int32_t number, const wire::NullableBytes& bytes) {
         ids[static_cast<std::size_t>(number)] = bytes ? dedup::make_id(key, *bytes) : dedup::Id{};
         any = any || bytes.has_value();
       });
-  if (verdict.ok() && any) {
-    item.ids = {
-        ids, {view.settings.dedup_window_ms, static_cast<std::uint64_t>(view.settings.dedup_window_bytes)}};
-  }
+  if (verdict.ok() && any) item.ids = {ids, catalog::dedup_limits(view.settings)};
   return verdict;
 }
 

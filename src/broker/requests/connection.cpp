@@ -55,6 +55,14 @@ std::string host_of(std::string_view address) {
   return auth::canonical_host(host).value_or("");
 }
 
+// An invalid request takes its turn like a SASL token.
+const ApiRules& rules_of(const Request& request) {
+  const bool has_key = !request.is_bare_token && request.frame.size() >= sizeof(std::int16_t);
+  const wire::ApiInfo* const api =
+      has_key ? wire::find_api(load_be<std::int16_t>(request.frame.data())) : nullptr;
+  return api_rules(api != nullptr ? *api : wire::api_info(wire::ApiKey::sasl_authenticate));
+}
+
 }  // namespace
 
 const ClientIdentity& Request::client() const {
@@ -103,9 +111,10 @@ void Connection::reset(io::ConnectionId id, ListenerId listener) {
   listener_ = listener;
   closing_ = receive_paused_ = sending_ = streamed_ = discards_input_ = lingers_ = is_librdkafka = false;
   prefix_bytes_ = frame_bytes_ = lead_bytes_ = partial_used_ = request_count_ = responses_in_send_ = 0;
-  request_bytes_ = 0;
+  request_bytes_ = waiting_count_ = 0;
+  order_ = {};
   sending_bytes_ = 0;
-  search_since = end_at_ = held_until_ = throttled_until_ = 0;
+  search_since = batch_rejected_at = end_at_ = held_until_ = throttled_until_ = 0;
   quotas.reset();
   labels_.reset();
   affinity_.reset();
@@ -440,11 +449,48 @@ void Connection::start_request(ByteView frame, io::ReceiveLoan loan, ByteSpan as
     request->loan = loan;
     request_manager_.retain_loan(loan);
   }
+  const ApiRules& api = rules_of(*request);
+  if (waiting_count_ > 0 || !is_turn_of(api)) {
+    ++waiting_count_;
+    return;
+  }
+  take_turn(*request, api);
   request_manager_.dispatch(*request);
+}
+
+bool Connection::is_turn_of(const ApiRules& api) const {
+  return order_.allows(api) || context_.options().injected_bug == InjectedBug::requests_overlap;
+}
+
+void Connection::take_turn(Request& request, const ApiRules& api) {
+  request.started_as = &api;
+  order_.start(api);
+}
+
+// The timeouts and the latency of a request count from its turn, as in Kafka.
+void Connection::start_waiting() {
+  while (waiting_count_ > 0 && !closing_) {
+    Request& request = *requests_.find_if([](const Request& each) { return each.started_as == nullptr; });
+    const ApiRules& api = rules_of(request);
+    if (!is_turn_of(api)) return;
+    --waiting_count_;
+    request.started = context_.env().clock.now();
+    request.timeline.restart(request.started, 0, request.started);
+    request.timeline.bytes = request.frame_bytes;
+    take_turn(request, api);
+    request_manager_.dispatch(request);
+  }
+}
+
+void Connection::response_ready(const Request& request) {
+  order_.finish(*request.started_as, request.close_after);
+  send_responses();
 }
 
 // Returns false if the connection must wait or is closing.
 bool Connection::start_stream() {
+  const ApiRules& api = api_rules(wire::api_info(wire::ApiKey::produce));
+  if (waiting_count_ > 0 || !is_turn_of(api)) return false;
   // Earlier requests of this connection may be waiting to start, and must go first.
   if (request_count_ > 0 ? !request_manager_.may_begin() : request_manager_.is_in_debt()) {
     request_manager_.wait_for_memory(memory_waiter_);
@@ -452,6 +498,7 @@ bool Connection::start_stream() {
   }
   Request* const request = add_request(kWholeBytesMax);  // the nominal memory use of a stream
   if (request == nullptr) return false;
+  take_turn(*request, api);
   context_.metrics().requests.add();
   stream_ = std::make_unique<ProduceStream>(services_.produce_path, *request, frame_bytes_).release();
   ByteView lead = ByteView(prefix_).subspan(wire::kSizePrefixBytes);
@@ -564,6 +611,7 @@ void Connection::on_sent() {
   }
   send_responses();
   start_first();
+  start_waiting();
   retry();
 }
 
@@ -683,7 +731,8 @@ void Connection::on_closed(Errc) {
   while (!requests_.empty()) {
     Request& request = requests_.pop_front();
     request.connection = nullptr;
-    if (request.complete || request.when_first != nullptr || request.memory_waiter.linked()) {
+    if (request.complete || request.started_as == nullptr || request.when_first != nullptr ||
+        request.memory_waiter.linked()) {
       request_manager_.release(request);
     } else if (request.timer.armed()) {  // end a delayed fetch now
       context_.env().clock.disarm(request.timer);

@@ -1,5 +1,5 @@
-// One Kafka client connection. It splits the byte stream into frames (size-prefixed requests) and sends the
-// responses in request order.
+// One Kafka client connection. It splits the byte stream into frames (size-prefixed requests), starts them in
+// order (request_order.h), and sends the responses in the same order.
 //
 // A request that lies entirely in one receive buffer is processed there without a copy. A request that spans
 // buffers is assembled in a pool buffer that grows as the data arrives. A client that sends only a large size
@@ -24,6 +24,7 @@
 #include "esc/broker/request_manager.h"
 #include "esc/io/net.h"
 #include "quotas.h"
+#include "request_order.h"
 
 namespace esc::broker {
 
@@ -59,6 +60,7 @@ struct MovingConnection {
   Nanos opened_at = 0;
   Nanos last_progress = 0;
   Nanos search_since = 0;
+  Nanos batch_rejected_at = 0;
   bool is_librdkafka = false;
 };
 
@@ -77,7 +79,7 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void on_closed(Errc reason) override;
 
   // Sends the completed responses. Called whenever a request completes.
-  void response_ready() { send_responses(); }
+  void response_ready(const Request& request);
   void close();
   // Revokes the authentication, ignores further input, and closes after sending the pending responses.
   void end();
@@ -117,6 +119,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   void add_to(ClientHistory& history, bool is_open) const;
   // Returns true if `request` is the oldest pending request of this connection.
   [[nodiscard]] bool is_first(const Request& request) { return &requests_.front() == &request; }
+  // Returns true if a request has failed in a way that closes the connection.
+  [[nodiscard]] bool has_dropped_request() const { return order_.has_ended(); }
   [[nodiscard]] MemoryWaiter& memory_waiter() { return memory_waiter_; }
 
   // The incremental fetch session (fetch_session.h), or null if there is none.
@@ -126,6 +130,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   // The time of the client's first unsuccessful attempt to find a leader, or 0 if there is no such attempt.
   // If the attempts keep failing, the node disconnects the client (see redirect.h).
   Nanos search_since = 0;
+  // The last time at which a batch got a retriable error before it reached its Raft group, or 0.
+  Nanos batch_rejected_at = 0;
   // True if the client identified itself as librdkafka in ApiVersions. See redirect.h.
   bool is_librdkafka = false;
 
@@ -191,6 +197,10 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   [[nodiscard]] bool grow_partial(std::size_t bytes_here);
   [[nodiscard]] Request* add_request(std::uint32_t frame_bytes);
   void start_request(ByteView frame, io::ReceiveLoan loan, ByteSpan assembled);
+  [[nodiscard]] bool is_turn_of(const ApiRules& api) const;
+  void take_turn(Request& request, const ApiRules& api);
+  // Starts the requests whose turn has come.
+  void start_waiting();
   [[nodiscard]] bool start_stream();
   void feed_stream(ByteView& bytes);
   // Keeps `rest` for retry() and pauses reading. Closes the connection if `stalled_` is full.
@@ -218,6 +228,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   MemoryWaiter memory_waiter_;
   IntrusiveList<Request> requests_;  // pending requests, oldest first
   std::uint32_t request_count_ = 0;
+  std::uint32_t waiting_count_ = 0;  // the newest pending requests, which have not started
+  RequestOrder order_;
   std::uint64_t request_bytes_ = 0;
 
   std::array<std::byte, 6> prefix_{};  // the size prefix and, for a large request, the API key

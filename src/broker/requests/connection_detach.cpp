@@ -62,6 +62,7 @@ std::unique_ptr<MovingConnection> Connection::try_detach() {
   moving->opened_at = opened_at_;
   moving->last_progress = last_progress_;
   moving->search_since = search_since;
+  moving->batch_rejected_at = batch_rejected_at;
   moving->is_librdkafka = is_librdkafka;
   return moving;
 }
@@ -79,6 +80,7 @@ void Connection::attach(io::ConnectionId id, MovingConnection& moving) {
   opened_at_ = moving.opened_at;
   last_progress_ = moving.last_progress;
   search_since = moving.search_since;
+  batch_rejected_at = moving.batch_rejected_at;
   is_librdkafka = moving.is_librdkafka;
   watch_idle();
 }

@@ -117,7 +117,7 @@ void RequestManager::complete(Request& request) {
     if (request.pass_back != nullptr) request.pass_back(*request.broker, request);
     release(request);
   } else {
-    request.connection->response_ready();
+    request.connection->response_ready(request);
   }
 }
 
@@ -153,6 +153,7 @@ void RequestManager::release(Request& request) {
   request.answer.release();
   if (!request.data.empty()) free_records(request);
   request.header = {};
+  request.started_as = nullptr;
   request.connection = nullptr;
   request.complete = request.close_after = request.reset_after = request.is_bare_token = false;
   request.pass_back = nullptr;

@@ -1,7 +1,9 @@
 #include "deduper.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "esc/dedup/id_block.h"
 #include "esc/wire/event_id.h"
 
 namespace esc::replica {
@@ -31,7 +33,12 @@ std::expected<DeduplicatedBatch, Errc> Deduper::remove_duplicates(Partition& par
   const auto known = find_committed(partition.id(), ids, given, now, sifted);
   if (!known) return std::unexpected(known.error());
   if (!*known) return std::unexpected(Errc::busy);
+  const bool is_full = ids.used(now, given.limits.window_ms) >= given.limits.ids_max();
   find_pending(ids, next, given, sifted);
+  if (is_full && !std::ranges::all_of(kept_, &dedup::Id::none)) {
+    take_back(ids);
+    return std::unexpected(Errc::event_ids_full);
+  }
   if (sifted.duplicates == 0) {
     sifted.batch = batch;
   } else if (sifted.duplicates < given.ids.size()) {
@@ -76,6 +83,7 @@ std::expected<bool, Errc> Deduper::find_committed(PartitionId partition, const P
 
 void Deduper::find_pending(PartitionIds& ids, Offset next, const BatchIds& given, DeduplicatedBatch& sifted) {
   kept_.clear();
+  deltas_.clear();
   for (std::size_t i = 0; i < given.ids.size(); ++i) {
     if (drop_[i]) continue;
     const dedup::Id id = given.ids[i];
@@ -90,6 +98,24 @@ void Deduper::find_pending(PartitionIds& ids, Offset next, const BatchIds& given
     if (i == 0) sifted.first_original = *held;
     sifted.newest_original = std::max(sifted.newest_original, *held);
   }
+}
+
+// The source has read the records of every batch that has ids there, with the same limits.
+bool Deduper::read_copy(wire::BatchView batch, const CopiedIds& copied) {
+  kept_.clear();
+  deltas_.clear();
+  if (std::cmp_greater(batch.record_count(), dedup::kBatchRecordsMax)) return false;
+  const auto plain = records_.of(batch);
+  if (!plain) return false;
+  wire::RecordIterator records(*plain, batch.record_count());
+  while (const auto record = records.next()) {
+    wire::NullableBytes id;
+    if (!wire::read_event_id(*record, copied.rule, id) || record->offset_delta < 0) return false;
+    const bool counts = id && Offset(batch.base_offset() + record->offset_delta) >= copied.from;
+    kept_.push_back(counts ? dedup::make_id(copied.key, *id) : dedup::Id{});
+    if (has_gaps(batch)) deltas_.push_back(static_cast<std::uint32_t>(record->offset_delta));
+  }
+  return !records.failed() && !std::ranges::all_of(kept_, &dedup::Id::none);
 }
 
 void Deduper::take_back(PartitionIds& ids) {

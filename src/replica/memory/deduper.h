@@ -28,18 +28,28 @@ struct DeduplicatedBatch {
   Offset newest_original{-1};  // highest offset among the originals
 };
 
+// Only the batches of a mirror can have fewer records than offsets.
+[[nodiscard]] inline bool has_gaps(wire::BatchView batch) {
+  return batch.record_count() - 1 != batch.last_offset_delta();
+}
+
 class Deduper {
  public:
   Deduper(io::Disk& disk, std::string directory) : files_(disk, std::move(directory)) {}
 
   // Removes the duplicates from `batch` and adds the remaining ids to dedup::Pending. `next` is the offset
   // that the first remaining record will get. Call take_back() if the append fails. Returns busy while an id
-  // is being read from disk (retry later), and io_error if that read failed.
+  // is being read from disk (retry later), and io_error if that read failed. Returns event_ids_full if the
+  // batch has a new id and the window is at its limit, which one batch may exceed.
   [[nodiscard]] std::expected<DeduplicatedBatch, Errc> remove_duplicates(Partition& partition,
                                                                          PartitionIds& ids, Offset next,
                                                                          ByteView batch,
                                                                          const BatchIds& given, WallMs now);
   void take_back(PartitionIds& ids);
+  // Reads the ids of a batch that a mirror has copied into kept(). Returns false if it has none.
+  [[nodiscard]] bool read_copy(wire::BatchView batch, const CopiedIds& copied);
+  // Returns the offset deltas of those records, or nothing if their offsets are consecutive.
+  [[nodiscard]] std::span<const std::uint32_t> deltas() const { return deltas_; }
   // Returns the event id of each remaining record. A record that has no id gets a placeholder. The span is
   // valid until the next remove_duplicates().
   [[nodiscard]] std::span<const dedup::Id> kept() const { return kept_; }
@@ -58,6 +68,7 @@ class Deduper {
   std::unique_ptr<bool[]> drop_;
   std::size_t drop_size_ = 0;
   std::vector<dedup::Id> kept_;
+  std::vector<std::uint32_t> deltas_;
   wire::PlainRecords records_;  // buffers of rewrite()
   std::vector<std::byte> plain_;
   std::vector<std::byte> out_;

@@ -9,13 +9,13 @@
 namespace esc::replica {
 namespace {
 
-// Only an unhealthy cluster has more leader epochs within a topic's retention. The oldest are then dropped.
-constexpr std::size_t kEpochsMax = 256;
-
-void note_epoch(std::vector<EpochStart>& epochs, std::int32_t epoch, Offset base, Offset log_start) {
+// Only an unhealthy cluster has more than `count_max` leader epochs within a topic's retention. The oldest
+// are then dropped.
+void note_epoch(std::vector<EpochStart>& epochs, std::int32_t epoch, Offset base, Offset log_start,
+                std::size_t count_max) {
   if (!epochs.empty() && epoch <= epochs.back().epoch) return;
   // Drop epochs whose records have all been deleted.
-  while (epochs.size() > 1 && (epochs[1].start <= log_start || epochs.size() >= kEpochsMax))
+  while (epochs.size() > 1 && (epochs[1].start <= log_start || epochs.size() >= count_max))
     epochs.erase(epochs.begin());
   epochs.push_back({epoch, base});
 }
@@ -64,7 +64,7 @@ Status DerivedState::remember_batch(const EntryRecord& record) {
   if (partition == nullptr || !batch || record.index <= partition->memory().through) return {};
   context_.memory_changes(*partition);
   note_epoch(partition->memory().epochs, batch->leader_epoch(), Offset(batch->base_offset()),
-             partition->log_start_offset());
+             partition->log_start_offset(), context_.options.epochs_max);
   OpenTransaction* const open = batch->transactional() ? branches_.remember(*partition, *batch) : nullptr;
   if (batch->control()) return {};
   if (Status status = ids_.remember(*partition, record, *batch, open); !status) return status;

@@ -22,7 +22,7 @@ class DerivedState {
       : context_(context),
         partitions_(partitions),
         ids_(context, partitions),
-        producers_(context.options.id),
+        producers_(context),
         branches_(context, partitions, tail_cache) {}
 
   [[nodiscard]] EventIds& ids() { return ids_; }

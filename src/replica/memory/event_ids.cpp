@@ -18,8 +18,29 @@ std::expected<DeduplicatedBatch, Errc> EventIds::remove_duplicates(Partition& pa
                                                                    const BatchIds& ids) {
   if (ids.ids.empty()) return DeduplicatedBatch{.batch = batch};
   ESC_ASSERT(ids.ids.size() == static_cast<std::size_t>(wire::BatchView::parse(batch)->record_count()));
-  return deduper_.remove_duplicates(partition, partition.memory().event_ids(), partition.next_offset(), batch,
-                                    ids, context_.time());
+  PartitionIds& known = partition.memory().event_ids();
+  if (context_.is_injected(InjectedBug::event_ids_evicted) &&
+      known.used(context_.time(), ids.limits.window_ms) >= ids.limits.ids_max())
+    known.window.clear();
+  return deduper_.remove_duplicates(partition, known, partition.next_offset(), batch, ids, context_.time());
+}
+
+bool EventIds::read_copy(wire::BatchView batch, const CopiedIds& copied) {
+  return copied.from >= Offset(0) && Offset(batch.last_offset()) >= copied.from && !batch.control() &&
+         context_.level >= kLevelOfCopiedIds && !context_.is_injected(InjectedBug::event_ids_not_copied) &&
+         deduper_.read_copy(batch, copied);
+}
+
+// The ids are pending, because clients can write after a promotion while this entry is still uncommitted.
+void EventIds::write_copy(Partition& partition, EntryRecord& record, ByteView batch,
+                          const dedup::Limits& limits) {
+  write(record, {.batch = batch}, limits);
+  const Offset base(wire::BatchView::parse(batch)->base_offset());
+  const std::span<const std::uint32_t> deltas = deduper_.deltas();
+  for (std::uint32_t i = 0; i < kept().size(); ++i) {
+    if (!kept()[i].none())
+      partition.memory().event_ids().pending.insert(kept()[i], base + (deltas.empty() ? i : deltas[i]));
+  }
 }
 
 void EventIds::take_back(Partition& partition, const BatchIds& ids) {
@@ -27,7 +48,7 @@ void EventIds::take_back(Partition& partition, const BatchIds& ids) {
 }
 
 std::size_t EventIds::body_bytes(std::size_t batch_bytes) const {
-  return dedup::body_bytes_with_ids(batch_bytes, deduper_.kept().size());
+  return dedup::body_bytes_with_ids(batch_bytes, deduper_.kept().size(), !deduper_.deltas().empty());
 }
 
 void EventIds::write(EntryRecord& record, const DeduplicatedBatch& sifted,
@@ -37,7 +58,7 @@ void EventIds::write(EntryRecord& record, const DeduplicatedBatch& sifted,
   std::memcpy(&header, entry, sizeof header);
   const std::size_t batch_bytes = sifted.batch.size();
   dedup::IdBlock::write(ByteSpan(entry + logfmt::kEntryHeaderBytes, header.size), batch_bytes,
-                        deduper_.kept(), limits);
+                        deduper_.kept(), limits, deduper_.deltas());
   header.flags |= logfmt::kEntryHasIds;
   header.dropped = sifted.duplicates;
   logfmt::store_entry_header(entry, header);
@@ -58,7 +79,7 @@ Status EventIds::remember(Partition& partition, const EntryRecord& record, const
   const logfmt::EntryHeader header = header_of(record);
   if ((header.flags & logfmt::kEntryHasIds) == 0) return {};
   const auto block = dedup::IdBlock::read(ByteView(record.body, header.size), batch.size(),
-                                          static_cast<std::size_t>(batch.record_count()));
+                                          static_cast<std::size_t>(batch.record_count()), has_gaps(batch));
   if (!block) {
     return fail(Errc::unsupported,
                 "entry " + std::to_string(record.index.value()) + " of Raft group " +
@@ -69,7 +90,7 @@ Status EventIds::remember(Partition& partition, const EntryRecord& record, const
     open->limits = block->limits();
     for (std::size_t i = 0; i < block->size(); ++i)
       if (!block->id(i).none())
-        open->ids.push_back({block->id(i), Offset(batch.base_offset()) + static_cast<std::int64_t>(i)});
+        open->ids.push_back({block->id(i), Offset(batch.base_offset() + block->offset_delta(i))});
     return {};
   }
   PartitionIds& ids = partition.memory().event_ids();
@@ -79,7 +100,7 @@ Status EventIds::remember(Partition& partition, const EntryRecord& record, const
   for (std::size_t i = 0; i < block->size(); ++i) {
     const dedup::Id id = block->id(i);
     if (id.none()) continue;
-    ids.window.insert(id, Offset(batch.base_offset() + static_cast<std::int64_t>(i)));
+    ids.window.insert(id, Offset(batch.base_offset() + block->offset_delta(i)));
     ids.pending.erase(id);
   }
   return {};
@@ -132,7 +153,6 @@ EventIdStats EventIds::stats() const {
     stats.ids += window.ids();
     stats.memory_bytes += window.memory_bytes();
     stats.expired += window.expired();
-    stats.evicted += window.evicted();
   }
   stats.file_reads = files().blocks_read();
   return stats;

@@ -38,6 +38,11 @@ class EventIds {
   [[nodiscard]] std::size_t body_bytes(std::size_t batch_bytes) const;
   void write(EntryRecord& record, const DeduplicatedBatch& sifted, const dedup::Limits& limits) const;
   [[nodiscard]] std::span<const dedup::Id> kept() const { return deduper_.kept(); }
+  // These two take the place of remove_duplicates() and write() for a batch that a mirror has copied. The
+  // source has already removed the duplicates and enforced the limit. read_copy() returns false if the batch
+  // has no id to keep.
+  [[nodiscard]] bool read_copy(wire::BatchView batch, const CopiedIds& copied);
+  void write_copy(Partition& partition, EntryRecord& record, ByteView batch, const dedup::Limits& limits);
   void lose_leadership();
 
   // --- all replicas ---

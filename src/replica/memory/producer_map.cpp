@@ -1,7 +1,7 @@
 #include "producer_map.h"
 
 #include <algorithm>
-#include <bit>
+#include <utility>
 
 namespace esc::replica {
 namespace {
@@ -46,17 +46,32 @@ std::uint32_t ProducerMap::take_place() {
 
 ProducerState& ProducerMap::insert(const ProducerKey& key) {
   ESC_ASSERT(!full());
-  if (buckets_.empty()) buckets_.assign(std::bit_ceil(capacity_), kNone);
+  if (size_ == buckets_.size()) grow_buckets();
   if (chains_.size() <= key.partition.value()) chains_.resize(std::size_t{key.partition.value()} + 1);
   const std::uint32_t at = take_place();
   Place& added = place(at);
   added = Place{};
   added.key = key;
-  added.bucket_next = bucket(key);
-  bucket(key) = at;
+  add_to_bucket(at);
   ++size_;
   link(at);
   return added.state;
+}
+
+// With this factor, a map of a million entries rehashes at most 65,536 at once.
+void ProducerMap::grow_buckets() {
+  buckets_.assign(16 * std::max<std::size_t>(buckets_.size(), kChunkPlaces), kNone);
+  for (std::uint32_t at = oldest_; at != kNone; at = place(at).newer) add_to_bucket(at);
+}
+
+void ProducerMap::add_to_bucket(std::uint32_t at) {
+  place(at).bucket_next = std::exchange(bucket(place(at).key), at);
+}
+
+void ProducerMap::mark_idle() {
+  place(active_).state.idle = true;
+  ++idle_count_;
+  active_ = place(active_).newer;
 }
 
 // Appends the entry to the LRU list and to its partition's list.
@@ -67,6 +82,7 @@ void ProducerMap::link(std::uint32_t at) {
   added.newer = kNone;
   (newest_ == kNone ? oldest_ : place(newest_).newer) = at;
   newest_ = at;
+  if (active_ == kNone) active_ = at;
   Chain& chain = chains_[added.key.partition.value()];
   added.previous = chain.last;
   added.next = kNone;
@@ -75,8 +91,10 @@ void ProducerMap::link(std::uint32_t at) {
 }
 
 void ProducerMap::unlink(std::uint32_t at) {
-  const Place& gone = place(at);
+  Place& gone = place(at);
   if (walk_ == at) walk_ = gone.older;
+  if (active_ == at) active_ = gone.newer;
+  if (std::exchange(gone.state.idle, false)) --idle_count_;
   (gone.older == kNone ? oldest_ : place(gone.older).newer) = gone.newer;
   (gone.newer == kNone ? newest_ : place(gone.newer).older) = gone.older;
   Chain& chain = chains_[gone.key.partition.value()];
@@ -87,7 +105,7 @@ void ProducerMap::unlink(std::uint32_t at) {
 void ProducerMap::touch(const ProducerKey& key) {
   const std::uint32_t at = locate(key);
   ESC_ASSERT(at != kNone);
-  if (at == newest_ && at != walk_) {  // already last in both lists
+  if (at == newest_ && at != walk_ && active_ != kNone) {  // already last in both lists, and not idle
     place(at).state.serial = ++serial_;
     return;
   }

@@ -1,8 +1,8 @@
 // A bounded hash map from (partition, producer id) to ProducerState. Entries are also linked in least
-// recently used (LRU) order, both globally and per partition.
+// recently used (LRU) order, both globally and per partition. The oldest entries can be marked as idle.
 //
 // Threading: the Raft group's CPU core. Memory: chunks of 256 slots, allocated on demand up to the capacity.
-// An insertion allocates only for a new chunk or a new highest partition id.
+// An insertion allocates only for a new chunk, more buckets or a new highest partition id.
 #pragma once
 
 #include <memory>
@@ -39,6 +39,13 @@ class ProducerMap {
   [[nodiscard]] ProducerKey oldest() const { return place(oldest_).key; }
   [[nodiscard]] ProducerKey newest() const { return place(newest_).key; }
   [[nodiscard]] std::uint64_t last_serial() const { return serial_; }
+  // Returns the oldest entry that is not marked as idle, or null. touch() removes the mark.
+  [[nodiscard]] const ProducerState* oldest_active() const {
+    return active_ == kNone ? nullptr : &place(active_).state;
+  }
+  // Marks oldest_active() as idle.
+  void mark_idle();
+  [[nodiscard]] std::uint32_t idle_count() const { return idle_count_; }
   // Starts a resumable iteration from newest to oldest. It skips entries that are touched or erased
   // meanwhile.
   void begin_walk() { walk_ = newest_; }
@@ -86,6 +93,8 @@ class ProducerMap {
   [[nodiscard]] std::uint32_t& bucket(const ProducerKey& key);
   [[nodiscard]] std::uint32_t locate(const ProducerKey& key);
   [[nodiscard]] std::uint32_t take_place();
+  void grow_buckets();
+  void add_to_bucket(std::uint32_t at);
   void link(std::uint32_t at);
   void unlink(std::uint32_t at);
   void remove(std::uint32_t at);
@@ -99,6 +108,8 @@ class ProducerMap {
   std::uint32_t oldest_ = kNone;
   std::uint32_t newest_ = kNone;
   std::uint32_t walk_ = kNone;
+  std::uint32_t active_ = kNone;  // all older entries are idle
+  std::uint32_t idle_count_ = 0;
   std::uint64_t serial_ = 0;
 };
 

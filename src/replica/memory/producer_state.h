@@ -46,6 +46,7 @@ struct ProducerBatch {
 
 struct ProducerState {
   std::int16_t epoch = -1;
+  bool idle = false;  // see ProducerMap::mark_idle(); local to this process
   // The producer's last batches, oldest first. A state stored in a ProducerMap has at least one.
   FixedVector<SequencedBatch, kProducerBatchesMax> batches;
   std::uint64_t serial = 0;  // LRU counter assigned by ProducerMap; local to this process

@@ -14,6 +14,7 @@ namespace {
 
 // Bounds the expiry work per entry after a long idle period.
 constexpr int kExpiredPerBatch = 4;
+constexpr std::uint32_t kMarkedPerCall = 4 * kPendingProducersMax;
 constexpr std::size_t kBatchBytes = 4 + 4 + 8 + 8 + 8 + 8;
 constexpr std::size_t kProducerBytesMin = 8 + 2 + 1 + kBatchBytes;
 
@@ -62,14 +63,14 @@ bool decode_state(ByteReader& reader, ProducerState& state) {
 
 }  // namespace
 
-void ProducerTable::apply(ProducerBatch batch) {
+void ProducerTable::apply(ProducerBatch batch, std::uint32_t size_max) {
   // A producer with a wrong timestamp is still removed in LRU order, like any other.
   time_ = log_time_after(time_, batch.batch.time);
   batch.batch.time = time_;
   expire();
   ProducerState* state = map_.find(batch.key);
   if (state == nullptr) {
-    if (map_.full()) {
+    if (map_.full() || map_.size() >= size_max) {
       erase(map_.oldest());
       ++evicted_;
     }
@@ -86,6 +87,20 @@ void ProducerTable::expire() {
     const ProducerKey oldest = map_.oldest();
     if (time_ - map_.find(oldest)->batches.back().time <= kProducerExpiryMs) return;
     erase(oldest);
+  }
+}
+
+std::uint32_t ProducerTable::count_active(WallMs now) {
+  mark_idle(log_time_after(time_, now), kMarkedPerCall);
+  return map_.size() - map_.idle_count();
+}
+
+// An entry from a clock that was far ahead counts as idle, or it would keep all newer ones active.
+void ProducerTable::mark_idle(WallMs now, std::uint32_t count_max) {
+  for (; count_max > 0 && map_.oldest_active() != nullptr; --count_max) {
+    const WallMs used = map_.oldest_active()->batches.back().time;
+    if (now - used <= kProducerIdleMs && !was_far_ahead(used, now)) return;
+    map_.mark_idle();
   }
 }
 
@@ -168,6 +183,7 @@ bool ProducerTable::load(PartitionId partition, ByteView bytes) {
 
 void ProducerTable::finish_load() {
   map_.sort_by_index();
+  mark_idle(time_, UINT32_MAX);
 }
 
 std::optional<ProducerBatch> producer_batch(PartitionId partition, ByteView bytes) {
@@ -202,6 +218,7 @@ void ProducerOverlay::add(const ProducerTable& committed, const ProducerBatch& b
     const ProducerState before = known != nullptr ? *known : ProducerState{};
     state = &map_.insert(batch.key);
     *state = before;
+    state->idle = false;
   }
   advance(*state, batch);
 }

@@ -3,12 +3,13 @@
 // ProducerTable holds the committed state. This state depends only on Raft log entries and their timestamps,
 // so it is identical on all replicas at the same Raft index. A producer's state in a partition expires 24
 // hours after its last batch. That time is measured by the timestamps of the entries (Raft log time). A full
-// table evicts the least recently used producer.
+// table evicts the least recently used producer. The leader ensures that this producer is idle (see
+// Producers).
 //
 // ProducerOverlay holds the leader's uncommitted state. The overlay starts empty in each term, because a new
 // leader appends batches only after all entries of earlier terms are committed.
 //
-// Threading: the Raft group's CPU core. Memory: about 250 bytes per (partition, producer); see ProducerMap.
+// Threading: the Raft group's CPU core. Memory: about 280 bytes per (partition, producer); see ProducerMap.
 #pragma once
 
 #include <optional>
@@ -21,19 +22,21 @@
 
 namespace esc::replica {
 
-// The limit on (partition, producer) pairs per Raft group. It is not configurable, because all replicas must
-// evict the same producers.
-inline constexpr std::uint32_t kProducersMax = 65'536;
 inline constexpr std::uint32_t kPendingProducersMax = 8'192;
 inline constexpr WallMs kProducerExpiryMs = 24 * 3600 * WallMs{1000};
+// Clients stop retrying a batch much sooner: after two to five minutes by default.
+inline constexpr WallMs kProducerIdleMs = 15 * 60 * WallMs{1000};
 
 class ProducerTable {
  public:
-  explicit ProducerTable(std::uint32_t capacity = kProducersMax) : map_(capacity) {}
+  explicit ProducerTable(std::uint32_t capacity) : map_(capacity) {}
 
   [[nodiscard]] const ProducerState* find(const ProducerKey& key) const { return map_.find(key); }
-  // Applies a committed batch, in log order.
-  void apply(ProducerBatch batch);
+  // Applies a committed batch, in log order. The table counts as full at `size_max` entries.
+  void apply(ProducerBatch batch, std::uint32_t size_max = UINT32_MAX);
+  // Marks the entries that have had no batch for kProducerIdleMs, and returns the number of the others. The
+  // work is bounded, so several calls may be needed to mark all entries.
+  std::uint32_t count_active(WallMs now);
   void forget(PartitionId partition);
   void clear();
 
@@ -65,6 +68,7 @@ class ProducerTable {
 
  private:
   void expire();
+  void mark_idle(WallMs now, std::uint32_t count_max);
   void erase(ProducerKey key);
   void save_if_pending(const ProducerKey& key, const ProducerState& state);
 
@@ -86,9 +90,8 @@ class ProducerOverlay {
     const ProducerState* pending = map_.find(key);
     return pending != nullptr ? pending : committed.find(key);
   }
-  [[nodiscard]] bool has_room(const ProducerKey& key) const {
-    return !map_.full() || map_.find(key) != nullptr;
-  }
+  [[nodiscard]] bool contains(const ProducerKey& key) const { return map_.find(key) != nullptr; }
+  [[nodiscard]] bool has_room(const ProducerKey& key) const { return !map_.full() || contains(key); }
   // Records an appended batch. Requires has_room().
   void add(const ProducerTable& committed, const ProducerBatch& batch);
   // Removes the producer from the overlay if it has no batch after the committed index `index`.

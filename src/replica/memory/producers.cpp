@@ -7,18 +7,40 @@ constexpr std::uint32_t kIdsPerBlock = 1000;
 // A producer id combines the Raft group id and a counter, so it is unique without coordination.
 constexpr std::uint32_t kCountBits = txn::kProducerCountBits;
 constexpr std::uint64_t kIdsMax = (std::uint64_t{1} << kCountBits) - kIdsPerBlock;
+// Below kLevelOfKeptProducers, the other replicas evict at this size and cannot load a larger table. The
+// leader then admits every producer, as they do.
+constexpr std::uint32_t kProducersMaxBefore = 65'536;
 
 }  // namespace
 
-ProducerVerdict Producers::evaluate(const ProducerBatch& batch) const {
+ProducerVerdict Producers::evaluate(const ProducerBatch& batch) {
   const ProducerVerdict verdict = replica::evaluate(pending_.find(committed_, batch.key), batch);
-  if (verdict.code == Errc::ok && !pending_.has_room(batch.key)) return {Errc::busy};
-  return verdict;
+  return verdict.code == Errc::ok ? ProducerVerdict{admit(batch.key)} : verdict;
+}
+
+std::uint32_t Producers::capacity() const {
+  const std::uint32_t maximum = context_.options.producers_max;
+  return context_.level >= kLevelOfKeptProducers ? maximum : std::min(maximum, kProducersMaxBefore);
+}
+
+// The active entries and the producers of uncommitted batches together always fit into the table. An idle
+// entry needs room too, because an earlier batch may evict it before its own batch commits.
+Errc Producers::admit(const ProducerKey& key) {
+  if (!pending_.has_room(key)) return Errc::busy;
+  if (committed_.size() + pending_.size() < capacity() || pending_.contains(key) ||
+      capacity() < context_.options.producers_max ||
+      context_.is_injected(InjectedBug::active_producer_evicted))
+    return Errc::ok;
+  const std::uint32_t active = committed_.count_active(context_.time());
+  if (const ProducerState* const known = committed_.find(key); known != nullptr && !known->idle)
+    return Errc::ok;
+  if (active >= capacity()) return Errc::producers_full;
+  return active + pending_.size() < capacity() ? Errc::ok : Errc::busy;
 }
 
 std::optional<std::int64_t> Producers::take_id() {
   if (next_id_ >= ids_end_) return std::nullopt;
-  return static_cast<std::int64_t>((std::uint64_t{group_.value()} << kCountBits) | next_id_++);
+  return static_cast<std::int64_t>((std::uint64_t{context_.options.id.value()} << kCountBits) | next_id_++);
 }
 
 std::expected<ProducerIdBlock, Errc> Producers::block_to_ask_for() const {
@@ -34,7 +56,7 @@ void Producers::lose_leadership() {
 }
 
 void Producers::commit(const ProducerBatch& batch) {
-  committed_.apply(batch);
+  committed_.apply(batch, capacity());
   pending_.committed(batch.key, batch.batch.index);
 }
 

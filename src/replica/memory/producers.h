@@ -1,6 +1,8 @@
 // Tracks the sequence numbers of a Raft group's idempotent producers and allocates producer ids. All replicas
 // have the same committed state. The leader also tracks the batches that it has appended but not yet
-// committed. To allocate ids, the leader first reserves a block of them with a Raft log entry.
+// committed. It admits a producer only if the table has room or an idle entry, so that no replica evicts a
+// producer that may still retry. To allocate ids, the leader first reserves a block of them with a Raft log
+// entry.
 //
 // Threading: the Raft group's CPU core. Memory: see ProducerTable.
 #pragma once
@@ -11,6 +13,7 @@
 #include <vector>
 
 #include "../commands.h"
+#include "../raft_group_context.h"
 #include "esc/replica/appended.h"
 #include "producer_table.h"
 
@@ -18,13 +21,14 @@ namespace esc::replica {
 
 class Producers {
  public:
-  explicit Producers(RaftGroupId group) : group_(group) {}
+  explicit Producers(const RaftGroupContext& context)
+      : context_(context), committed_(context.options.producers_max) {}
 
   // --- leader only ---
 
   // Checks the batch's sequence (see ProducerVerdict). Returns busy if too many producers have uncommitted
-  // batches.
-  [[nodiscard]] ProducerVerdict evaluate(const ProducerBatch& batch) const;
+  // batches, and producers_full if the producer would displace an active one.
+  [[nodiscard]] ProducerVerdict evaluate(const ProducerBatch& batch);
   [[nodiscard]] bool knows(const ProducerKey& key) const { return pending_.find(committed_, key) != nullptr; }
   void appended(const ProducerBatch& batch) { pending_.add(committed_, batch); }
   // Returns a cluster-wide unique producer id, or nullopt if a new block is needed (see block_to_ask_for()).
@@ -43,6 +47,8 @@ class Producers {
   void forget(PartitionId partition);
   [[nodiscard]] std::vector<ProducerInfo> of(PartitionId partition) const;
 
+  [[nodiscard]] ProducerUse use() { return {committed_.count_active(context_.time()), capacity()}; }
+
   // Checkpoints use these to save and restore the producer table and the number of reserved ids.
   [[nodiscard]] ProducerTable& table() { return committed_; }
   [[nodiscard]] const ProducerTable& table() const { return committed_; }
@@ -50,7 +56,10 @@ class Producers {
   void raise_ids_given(std::uint64_t count) { ids_given_ = std::max(ids_given_, count); }
 
  private:
-  RaftGroupId group_;
+  [[nodiscard]] std::uint32_t capacity() const;
+  [[nodiscard]] Errc admit(const ProducerKey& key);
+
+  const RaftGroupContext& context_;
   ProducerTable committed_;
   ProducerOverlay pending_;
   std::uint64_t ids_given_ = 0;  // number of ids in this Raft group's committed blocks

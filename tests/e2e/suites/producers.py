@@ -9,8 +9,9 @@ import shutil
 import subprocess
 
 from harness import records as rec
-from harness.cases import Skip, check_equal, test
+from harness.cases import Skip, check_equal, eventually, test
 from harness.cluster import Cluster, Load
+from harness.mirrors import try_delete_topic
 
 IDEMPOTENT = {"enable.idempotence": True, "max.in.flight.requests.per.connection": 5,
               "message.send.max.retries": 1000000}
@@ -129,3 +130,47 @@ def a_batch_repeated_after_a_failover_or_a_restart_is_answered_with_the_original
     check_equal(send(batches[4], (47,))["error_code"], 47, "the epoch before, after a restart of all")
     cluster.stop_all()
     cluster.check_equal_logs()
+
+
+@test(timeout=300)
+def a_retry_is_detected_among_a_million_active_pairs_and_after_a_restart(context):
+    cluster = Cluster(context, nodes=1, groups=1).start()
+    cluster.create_topic("payments", 1)
+    cluster.create_topic("clicks", 1000)
+    payment = sequenced([b"pay"], 1, 0)
+
+    def click(client, producer):
+        batch = sequenced([b"click"], producer, 0)
+        partitions = [{"index": index, "records": batch} for index in range(1000)]
+        body = {"acks": -1, "timeout_ms": 60000, "topics": [{"name": "clicks", "partitions": partitions}]}
+        return {each["error_code"] for each in client.call("Produce", 3, body)["topics"][0]["partitions"]}
+
+    with cluster[1].connect(timeout=90) as client:
+        check_equal(client.produce("payments", 0, payment)["base_offset"], 0, "the first attempt")
+        for producer in range(2, 1050):
+            check_equal(click(client, producer), {0}, f"the errors of producer {producer}")
+        check_equal(click(client, 1050), {0, 19}, "the errors of the producer that fills the table")
+    cluster[1].kill()
+    cluster[1].spawn()
+    cluster[1].wait_ready()
+    with cluster[1].connect(timeout=90) as client:
+        eventually(lambda: client.produce("payments", 0, payment)["error_code"] == 0, what="the retry")
+        check_equal(click(client, 2000), {19}, "the errors of a new producer")
+    check_equal(cluster.end_offset("payments", 0), 1, "the records of the payment")
+
+
+@test()
+def librdkafka_continues_in_order_in_a_recreated_topic(context):
+    import confluent_kafka
+    cluster = Cluster(context, nodes=1).start()
+    failures = []
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "linger.ms": 0, "batch.num.messages": 1,
+                                         "log_level": 0, **IDEMPOTENT})
+    for instance in range(3):
+        cluster.create_topic("t", 1)
+        values = [b"%d-%d" % (instance, n) for n in range(20)]
+        for value in values:
+            producer.produce("t", value, partition=0, on_delivery=lambda error, _: error and failures.append(error.name()))
+        check_equal((producer.flush(60), failures), (0, []), "messages left, and failed ones")
+        check_equal([record.value for record in cluster.read("t", 0)], values, "the records of this topic")
+        check_equal(try_delete_topic(cluster, "t"), 0, "the deletion")

@@ -155,10 +155,6 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} cannot reach a controller, so it pauses retention and compaction; run esctl cluster status"}
-      - alert: EscdDedupWindowTooSmall
-        expr: increase(esc_dedup_evicted_ids_total[1h]) > 0
-        labels: {severity: warning}
-        annotations: {summary: "A deduplication window on {{ $labels.instance }} is full and evicts event ids early, so duplicates may be stored"}
       - alert: EscdHostTuningDrift
         expr: esc_host_tuning_drift > 0
         for: 15m

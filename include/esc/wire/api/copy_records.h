@@ -4,6 +4,7 @@
 #pragma once
 
 #include "esc/wire/api.h"
+#include "esc/wire/api/fetch.h"
 #include "esc/wire/error_code.h"
 #include "esc/wire/field.h"
 #include "esc/wire/types.h"
@@ -34,6 +35,7 @@ struct CopyRecordsRequest {
     bool confirms = false;
     std::int64_t source_end = -1;
     std::int64_t source_end_at_ms = 0;
+    FetchResponse::DedupWindow dedup_window{};  // of the source
 
     static void describe(auto& field, auto& self) {
       field("topic_id", self.topic_id);
@@ -50,6 +52,7 @@ struct CopyRecordsRequest {
       field("confirms", self.confirms);
       field("source_end", self.source_end);
       field("source_end_at_ms", self.source_end_at_ms);
+      field("dedup_window", self.dedup_window);
     }
   };
 

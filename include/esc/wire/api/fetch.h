@@ -86,6 +86,7 @@ struct FetchRequest {
   Array<Topic> topics{};
   Array<ForgottenTopic> forgotten_topics_data{};
   String rack_id{};
+  bool wants_dedup_window = false;  // tagged; see FetchResponse::DedupWindow
 
   static void describe(auto& field, auto& self) {
     field("replica_id", self.replica_id, {.until = 14});
@@ -102,6 +103,7 @@ struct FetchRequest {
   static void describe_tagged(auto& field, auto& self) {
     field(0, "cluster_id", self.cluster_id, {.since = 12, .nullable_since = 12});
     field(1, "replica_state", self.replica_state, {.since = 15});
+    field(kOwnTag, "wants_dedup_window", self.wants_dedup_window, {.since = 13});
   }
 };
 
@@ -128,6 +130,19 @@ struct FetchResponse {
       field("first_offset", self.first_offset);
     }
   };
+  // An extension of escd for mirrors, which accompanies committed records of a topic with dedup.window.ms.
+  struct DedupWindow {
+    std::int64_t first_offset = -1;  // the event ids of earlier records have expired
+    std::int64_t window_ms = 0;
+    String id{};  // the value of dedup.id
+
+    friend bool operator==(const DedupWindow&, const DedupWindow&) = default;
+    static void describe(auto& field, auto& self) {
+      field("first_offset", self.first_offset);
+      field("window_ms", self.window_ms);
+      field("id", self.id);
+    }
+  };
   struct Partition {
     std::int32_t partition_index = 0;
     ErrorCode error_code = ErrorCode::none;
@@ -138,7 +153,8 @@ struct FetchResponse {
     LeaderIdAndEpoch current_leader{};  // tagged
     NullableArray<AbortedTransaction> aborted_transactions{};
     std::int32_t preferred_read_replica = -1;
-    Records records{};  // a Writer with an Outlet sends these without copying
+    Records records{};           // a Writer with an Outlet sends these without copying
+    DedupWindow dedup_window{};  // tagged
 
     static void describe(auto& field, auto& self) {
       field("partition_index", self.partition_index);
@@ -153,6 +169,7 @@ struct FetchResponse {
     static void describe_tagged(auto& field, auto& self) {
       field(0, "diverging_epoch", self.diverging_epoch, {.since = 12});
       field(1, "current_leader", self.current_leader, {.since = 12});
+      field(kOwnTag, "dedup_window", self.dedup_window, {.since = 13});
     }
   };
   struct Topic {

@@ -33,6 +33,7 @@ struct MetadataRequest {
   bool allow_auto_topic_creation = true;
   bool include_cluster_authorized_operations = false;
   bool include_topic_authorized_operations = false;
+  bool include_dedup_id = false;  // tagged; an extension of escd
 
   static void describe(auto& field, auto& self) {
     field("topics", self.topics, {.nullable_since = 1});
@@ -40,6 +41,9 @@ struct MetadataRequest {
     field("include_cluster_authorized_operations", self.include_cluster_authorized_operations,
           {.since = 8, .until = 10});
     field("include_topic_authorized_operations", self.include_topic_authorized_operations, {.since = 8});
+  }
+  static void describe_tagged(auto& field, auto& self) {
+    field(kOwnTag, "include_dedup_id", self.include_dedup_id, {.since = 9});
   }
 };
 
@@ -86,6 +90,9 @@ struct MetadataResponse {
     bool is_internal = false;
     Array<Partition> partitions{};
     std::int32_t topic_authorized_operations = kNoAuthorizedOperations;
+    // Tagged. It is the value of dedup.id if the topic drops duplicates. A producer needs it to choose a
+    // partition, and may lack the permission for DescribeConfigs.
+    String dedup_id{};
 
     static void describe(auto& field, auto& self) {
       field("error_code", self.error_code);
@@ -94,6 +101,9 @@ struct MetadataResponse {
       field("is_internal", self.is_internal, {.since = 1});
       field("partitions", self.partitions);
       field("topic_authorized_operations", self.topic_authorized_operations, {.since = 8});
+    }
+    static void describe_tagged(auto& field, auto& self) {
+      field(kOwnTag, "dedup_id", self.dedup_id, {.since = 9});
     }
   };
 
