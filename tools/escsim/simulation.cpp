@@ -16,6 +16,7 @@
 #include "clients/jobs.h"
 #include "clients/lag_watcher.h"
 #include "clients/retention_producer.h"
+#include "clients/short_lived_producers.h"
 #include "clients/stale_client.h"
 #include "clients/topic_recreator.h"
 #include "faults/faults.h"
@@ -215,6 +216,9 @@ void Simulation::add_catalog_clients() {
         std::make_unique<StaleClient>(world_, kFirstClient - 4, "stale", prng_.fork(8), 700'000'000ULL));
   if (scenario_.cleanup_changes)
     others_.push_back(std::make_unique<CleanupChanger>(world_, kFirstClient - 5, "cleanup", prng_.fork(9)));
+  if (scenario_.short_lived_producers)
+    others_.push_back(
+        std::make_unique<ShortLivedProducers>(world_, kFirstClient - 6, "short", prng_.fork(10)));
 }
 
 void Simulation::enter(Phase phase, Nanos limit) {
@@ -389,8 +393,7 @@ std::string_view Simulation::unfinished() const {
   const auto busy = [](const auto& client) { return client != nullptr && !client->quiet(); };
   if (std::ranges::any_of(producers_, busy)) return "a producer waits for a response";
   if (std::ranges::any_of(members_, busy)) return "a member of the consumer group waits for a response";
-  if (std::ranges::any_of(others_, busy))
-    return "a change of the cleanup settings or a stale client waits for a response";
+  if (std::ranges::any_of(others_, busy)) return "a client of another topic waits for a response";
   if (busy(replica_mover_)) return "a request to move a Raft group has no response";
   // A split needs all replicas in sync, and with a short WAL a replica may catch up only without load.
   if (busy(adder_)) return "the Raft groups have not been split";

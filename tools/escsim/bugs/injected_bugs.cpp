@@ -626,6 +626,7 @@ std::span<const InjectedBug> injected_bugs() {
     std::ranges::copy(injected_scale_bugs(), std::back_inserter(bugs));
     std::ranges::copy(injected_mirror_bugs(), std::back_inserter(bugs));
     std::ranges::copy(injected_catalog_bugs(), std::back_inserter(bugs));
+    std::ranges::copy(injected_order_bugs(), std::back_inserter(bugs));
     return bugs;
   }();
   return all;

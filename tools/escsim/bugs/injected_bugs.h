@@ -63,11 +63,24 @@ inline void switch_on(shard::ShardOptions& options, controller::InjectedBug inje
   options.broker.controller_bug = injected_bug;
 }
 
+// Defines a bug that seeds with these features find without an adjusted scenario.
+template <auto kInjectedBug>
+constexpr InjectedBug of_seeds(std::string_view name, std::string_view what, std::string_view sign,
+                               Features features) {
+  return {.name = name,
+          .what = what,
+          .seeds = 3000,
+          .apply = [](shard::ShardOptions& options) { switch_on(options, kInjectedBug); },
+          .sign = sign,
+          .features = features};
+}
+
 [[nodiscard]] std::span<const InjectedBug> injected_bugs();
 // Returns the part of injected_bugs() that concerns moves, splits, catalog followers and the planner.
 [[nodiscard]] std::span<const InjectedBug> injected_scale_bugs();
 [[nodiscard]] std::span<const InjectedBug> injected_mirror_bugs();
 [[nodiscard]] std::span<const InjectedBug> injected_catalog_bugs();
+[[nodiscard]] std::span<const InjectedBug> injected_order_bugs();
 // Null: there is none of that name.
 [[nodiscard]] const InjectedBug* injected_bug_named(std::string_view name);
 // Returns true if `reason` is a failure that the injected bug is expected to cause. A timeout does not count

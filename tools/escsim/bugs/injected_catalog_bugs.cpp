@@ -8,36 +8,27 @@ namespace {
 
 constexpr Features kWithLongCuts = Features::until(Feature::long_cuts);
 
-template <auto kInjectedBug>
-constexpr InjectedBug of_catalogs(std::string_view name, std::string_view what, std::string_view sign,
-                                  Features features = kWithLongCuts) {
-  return {.name = name,
-          .what = what,
-          .seeds = 3000,
-          .apply = [](shard::ShardOptions& options) { switch_on(options, kInjectedBug); },
-          .sign = sign,
-          .features = features};
-}
-
 // Only after a move can a Raft group keep its majority without any node that reaches the controller.
 constexpr std::array kInjectedCatalogBugs = std::to_array<InjectedBug>({
-    of_catalogs<broker::InjectedBug::catalog_not_relayed>(
+    of_seeds<broker::InjectedBug::catalog_not_relayed>(
         "catalog_not_relayed", "nodes offer their catalog only after a Raft group has moved",
-        "a lagging catalog"),
-    of_catalogs<controller::InjectedBug::fence_not_awaited>(
+        "a lagging catalog", kWithLongCuts),
+    of_seeds<controller::InjectedBug::fence_not_awaited>(
         "fence_not_awaited", "a deletion is acknowledged before the topic's leaders know it",
-        "after its deletion was acknowledged"),
-    of_catalogs<controller::InjectedBug::name_reused_early>(
-        "name_reused_early", "a topic is created again before its deletion is confirmed", "generation"),
-    of_catalogs<replica::InjectedBug::leads_below_fence>(
+        "after its deletion was acknowledged", kWithLongCuts),
+    of_seeds<controller::InjectedBug::name_reused_early>(
+        "name_reused_early", "a topic is created again before its deletion is confirmed", "generation",
+        kWithLongCuts),
+    of_seeds<replica::InjectedBug::leads_below_fence>(
         "leads_below_fence", "a new leader serves with a catalog below the fence of its Raft log",
-        "below the fence"),
-    of_catalogs<replica::InjectedBug::fence_not_in_checkpoint>(
-        "fence_not_in_checkpoint", "restarts and snapshots forget the fence", "has lost the fence"),
-    of_catalogs<replica::InjectedBug::retention_without_lease>(
+        "below the fence", kWithLongCuts),
+    of_seeds<replica::InjectedBug::fence_not_in_checkpoint>("fence_not_in_checkpoint",
+                                                            "restarts and snapshots forget the fence",
+                                                            "has lost the fence", kWithLongCuts),
+    of_seeds<replica::InjectedBug::retention_without_lease>(
         "retention_without_lease", "a leader that cannot reach the controller applies retention",
         "an outdated retention", kWithLongCuts.with(Feature::moves)),
-    of_catalogs<replica::InjectedBug::compaction_without_lease>(
+    of_seeds<replica::InjectedBug::compaction_without_lease>(
         "compaction_without_lease", "a replica that cannot reach the controller compacts",
         "an outdated cleanup policy", kWithLongCuts.with(Feature::moves)),
 });

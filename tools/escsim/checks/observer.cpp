@@ -77,7 +77,10 @@ Stages Observer::probe() {
       hit(Probe::leader_memory_full, group->stats().busy_rejections > 0);
       hit(Probe::follower_memory_full, group->stats().appends_dropped > 0);
       hit(Probe::disk_full, group->accepting() == Errc::no_space);
-      hit(Probe::producer_evicted, group->producers_evicted() > 0);
+      hit(Probe::epoch_dropped,
+          std::ranges::any_of(group->partitions(), [this](const replica::Partition* each) {
+            return !each->epochs().empty() && each->epochs().size() == world_.scenario.epochs_max;
+          }));
       hit(Probe::compaction_pass, group->stats().compaction.passes > 0);
     }
   }
@@ -188,6 +191,10 @@ void Observer::observe_log(replica::RaftGroup& group) {
   const Index durable = core.durable_index();
   if (durable >= log.snapshot_index())
     world_.model.durable(group.id(), host_.node(), durable, log.term_at(durable));
+  if (group.leading() && log.term_at(group.commit_index()) != core.term())
+    world_.model.fail(
+        fmt::format("{}: Raft group {} accepts writes before it has applied an entry of its term",
+                    host_.name(), group.id().value()));
   if (truncated) world_.moment(host_, Moment::truncated);
   if (!core.is_leader() || seen.led == core.term()) return;
   seen.led = core.term();

@@ -32,7 +32,11 @@ constexpr std::array<ProbeInfo, kProbes> kProbeInfos = {{
     {"limit: a leader's memory is full", Feature::crashes},
     {"limit: a follower's memory is full", Feature::crashes},
     {"limit: a disk is full", Feature::crashes},
-    {"limit: a producer is evicted"},
+    {"limit: a producer table is full", Feature::small_tables},
+    {"limit: a deduplication window is full", Feature::small_tables},
+    {"limit: a list of leader epochs is full", Feature::small_tables},
+    {"check: an unknown producer must retry its oldest batch", Feature::small_tables},
+    {"check: a ListOffsets follows a batch on its connection", Feature::small_tables},
     {"check: a replica compacts", Feature::rollbacks},
     {"check: the settings forbid cleanup", Feature::long_cuts},
     {"check: a record follows an acknowledged deletion", Feature::recreation},
@@ -42,7 +46,7 @@ constexpr std::array<ProbeInfo, kProbes> kProbeInfos = {{
     // "until retention, compaction or an explicit deletion removes it". The record must have been sent before
     // that deletion was acknowledged.
     {"tolerance: a record is deleted before any node shows it"},
-    // "These guarantees need feature level 5". The topic must have been created below that level.
+    // "Guarantees 3 and 4 need feature level 5". The topic must have been created below that level.
     {"tolerance: a deletion below feature level 5"},
     // The observers miss a batch that a node commits while it starts, or in the iteration that deletes its
     // topic.

@@ -46,7 +46,11 @@ enum class Probe : std::uint8_t {
   leader_memory_full,
   follower_memory_full,
   disk_full,
-  producer_evicted,
+  producers_full,
+  event_ids_full,
+  epoch_dropped,
+  first_batch_awaited,
+  read_behind_write,
   compaction_pass,
   cleanup_forbidden,
   write_after_deletion,
@@ -58,7 +62,7 @@ enum class Probe : std::uint8_t {
   late_topic_change,
   unknown_value,
 };
-inline constexpr std::size_t kProbes = 14;
+inline constexpr std::size_t kProbes = 18;
 
 class Probes {
  public:

@@ -181,8 +181,11 @@ class Producer final : public Sender {
   void send_batches(std::int32_t partition);
   void on_response(std::span<const Part> parts, const ByteView* body);
   void on_outcome(const Part& part, const Outcome& result);
+  void read_behind(const Part& part);
 
   std::uint64_t next_number_;
+  std::map<std::uint64_t, std::int64_t>
+      ends_;  // for read_behind(), by the first record of a batch; 0 if unknown
   std::uint32_t in_flight_ = 0;
   std::uint64_t acknowledged_ = 0;
   Nanos next_send_ = 0;
@@ -201,6 +204,7 @@ class IdempotentProducer final : public Sender {
   struct Pending {
     Batch batch;
     bool in_flight = false;
+    bool was_sent = false;
     bool sent_as_oldest = false;
   };
   struct PartitionState {  // of one partition

@@ -24,6 +24,8 @@ Nanos EventProducer::work(Nanos now) {
 
 Sender::Batch EventProducer::make_events(std::int32_t partition) {
   std::deque<std::uint64_t>& recent = pool_->recent[static_cast<std::size_t>(partition)];
+  // A full window still accepts records without an event id.
+  if (world_.scenario.event_ids_max > 0 && prng_.chance(1, 4)) return make_batch(next_number_, {});
   const auto count = prng_.between(1, world_.scenario.batch_records_max);
   Batch batch;
   wire::BatchBuilder builder(scratch_, {});

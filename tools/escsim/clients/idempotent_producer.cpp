@@ -72,10 +72,11 @@ void IdempotentProducer::send_partition(std::int32_t partition) {
   for (std::size_t i = 0; i < partition_state.pending.size(); ++i) {
     Pending& pending = partition_state.pending[i];
     if (pending.in_flight || pending.batch.numbers.empty()) continue;
-    // A server that does not know the producer yet takes any sequence: the first batch goes alone.
-    if (partition_state.first == 0 && i > 0) return;
+    // Like the Java client, it pipelines its first batches, even to different nodes, but retries the oldest
+    // first.
+    if (partition_state.first == 0 && i > 0 && pending.was_sent) return;
     if (leader_link(partition) == nullptr) return;
-    pending.in_flight = true;
+    pending.in_flight = pending.was_sent = true;
     pending.sent_as_oldest = i == 0;
     const std::uint64_t ticket = partition_state.first + i;
     send(partition, pending.batch.bytes,

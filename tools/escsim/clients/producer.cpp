@@ -97,6 +97,8 @@ std::optional<Sender::Outcome> Sender::outcome(ByteView body) {
     return std::nullopt;
   }
   const auto& result = answer->responses[0].partition_responses[0];
+  if (result.error_message.value_or("").contains("window is full"))
+    world_.model.probes().hit(Probe::event_ids_full);
   return Outcome{result.error_code, result.base_offset, result.log_append_time_ms};
 }
 
@@ -119,6 +121,32 @@ void Producer::send_batches(std::int32_t partition) {
   }
   ++in_flight_;
   send(parts, [this, parts](const ByteView* body) { on_response(parts, body); });
+  if (world_.scenario.reads_behind_writes && prng_.chance(1, 4)) read_behind(parts.front());
+}
+
+// The request uses the batch's connection, and does not wait for its response.
+void Producer::read_behind(const Part& part) {
+  constexpr std::int16_t kVersion = 5;
+  const wire::ListOffsetsRequest::Partition partition{.partition_index = part.partition,
+                                                      .timestamp = wire::kLatestTimestamp};
+  const wire::ListOffsetsRequest::Topic topic{.name = topic_, .partitions = {&partition, 1}};
+  const std::uint64_t number = part.batch.numbers.front();
+  ends_[number] = 0;
+  leader_link(part.partition)
+      ->call(wire::ListOffsetsRequest{.topics = {&topic, 1}}, kVersion, kCallTimeout,
+             [this, number](const ByteView* body) {
+               const std::int64_t end = ends_.extract(number).mapped();
+               if (body == nullptr || end == 0) return;
+               const Reply<wire::ListOffsetsResponse> answer(*body, kVersion);
+               if (!answer) return world_.model.fail(name_ + ": malformed ListOffsets response");
+               const auto& result = answer->topics[0].partitions[0];
+               if (result.error_code != wire::ErrorCode::none) return;
+               world_.model.probes().hit(Probe::read_behind_write);
+               if (result.offset < end)
+                 world_.model.fail(
+                     fmt::format("{}: ListOffsets returned {} and overtook a batch that ends at {}", name_,
+                                 result.offset, end));
+             });
 }
 
 // Anything but a plain yes leaves it open what became of the records.
@@ -138,6 +166,8 @@ void Producer::on_outcome(const Part& part, const Outcome& result) {
     return;
   }
   acknowledged_ += part.batch.numbers.size();
+  if (const auto end = ends_.find(part.batch.numbers.front()); end != ends_.end())
+    end->second = result.base_offset + std::ssize(part.batch.numbers);
   report_acknowledged(part.partition, result.base_offset, part.batch.numbers);
 }
 

@@ -96,6 +96,7 @@ void MirrorChecks::observe_source(const replica::RaftGroup& group, const replica
           .checksum = record_checksum(batch, *record),
           .key = std::string(record->key ? as_text(*record->key) : ""),
           .is_tombstone = !record->value,
+          .has_event_id = partition.memory().ids != nullptr && record->header_count > 0,
           .producer = batch.transactional() ? batch.producer_id() : -1};
     }
   });
@@ -301,8 +302,22 @@ void MirrorChecks::check_files(const Hosts& targets) {
       if (!copy.is_compacted && previous.value_or(checksum) != checksum)
         fail(key, "differs between its replicas");
       previous = checksum;
+      check_event_ids(key, *replica_at(*host, copy.id, key.second));
     }
   }
+}
+
+// No window expires within a seed. A compacted source may have removed a record before it was copied.
+void MirrorChecks::check_event_ids(const Key& key, const replica::Partition& partition) {
+  const Source& source = sources_[key];
+  const Copy& copy = copies_.at(key);
+  if (!source.is_complete || copy.is_compacted) return;
+  const auto copied = std::ranges::count_if(source.records, [&](const auto& each) {
+    return each.first <= copy.last_copied && each.second.has_event_id && !each.second.is_aborted;
+  });
+  const std::uint64_t ids = partition.memory().ids == nullptr ? 0 : partition.memory().ids->window.ids();
+  if (std::cmp_not_equal(ids, copied))
+    fail(key, fmt::format("has {} event ids, but {} records with an event id", ids, copied));
 }
 
 std::uint32_t MirrorChecks::check_replica(const Key& key, const Host& host) {

@@ -42,6 +42,7 @@ class MirrorChecks {
     std::uint32_t checksum = 0;
     std::string key;
     bool is_tombstone = false;
+    bool has_event_id = false;
     std::int64_t producer = -1;
     bool is_aborted = false;
   };
@@ -80,6 +81,7 @@ class MirrorChecks {
   void check_batch(const Key& key, const wire::BatchView& batch);
   void check_record(const Key& key, std::int64_t offset, std::uint32_t checksum);
   void check_omitted(const Key& key, std::int64_t from, std::int64_t until);
+  void check_event_ids(const Key& key, const replica::Partition& partition);
   void check_log_start(const Key& key);
   void check_offsets(const GroupOffsets& offsets);
   // Returns the checksum of the replica's batches.

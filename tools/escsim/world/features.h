@@ -24,6 +24,7 @@ enum class Feature : std::uint8_t {
   jobs,
   data_path,
   long_cuts,
+  small_tables,
   // A flag adds each of these modes.
   transactions,
   forced,
@@ -59,7 +60,7 @@ class Features {
   std::uint32_t bits_ = 0;
 };
 
-inline constexpr Feature kLastOrdinaryFeature = Feature::long_cuts;
+inline constexpr Feature kLastOrdinaryFeature = Feature::small_tables;
 inline constexpr Features kOrdinaryFeatures = Features::until(kLastOrdinaryFeature);
 
 struct FeatureInfo {
@@ -89,6 +90,8 @@ inline constexpr std::array kFeatures = std::to_array<FeatureInfo>({
      "Deferred segment writes, fetch sessions, racks, slow copies and added Raft groups"},
     {Feature::long_cuts, "long_cuts",
      "Network faults that outlast the catalog lease, while topics and their settings change"},
+    {Feature::small_tables, "small_tables",
+     "Short-lived producers, full tables of producers and event ids, and reads behind writes"},
     {Feature::transactions, "transactions", "Use transactions in every seed"},
     {Feature::forced,
      "forced",

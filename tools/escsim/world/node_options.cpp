@@ -60,6 +60,14 @@ void configure_placement(const Scenario& s, broker::BrokerOptions& broker) {
   broker.balance_delay = s.balance_delay;
 }
 
+void shrink_tables(const Scenario& s, shard::ShardOptions& options) {
+  if (s.producers_max > 0) options.group.producers_max = s.producers_max;
+  if (s.epochs_max > 0) options.group.epochs_max = s.epochs_max;
+  if (s.expected_batches_max > 0) options.broker.expected_batches_max = s.expected_batches_max;
+  if (s.event_ids_max > 0)
+    options.broker.topic_defaults.dedup_window_bytes = s.event_ids_max * std::int64_t{dedup::kBytesPerId};
+}
+
 // For those who log in, and for administrators.
 void add_listeners(shard::ShardOptions& options) {
   options.more_listeners = {{.host = options.listen_host, .port = kLoginPort},
@@ -122,12 +130,13 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
                             .peer_port = kPeerPort});
   broker.advertised_host = sim::address_of(number_);
   broker.advertised_port = kKafkaPort;
-  broker.auto_create_topics = false;
+  broker.auto_create_topics = s.short_lived_producers;
   broker.topic_defaults = {-1, -1, static_cast<std::int64_t>(s.segment_bytes), 16 * 1024};
   broker.later_groups = saved_later_groups();
   broker.groups = s.groups - s.later_groups + broker.later_groups;
   broker.automatic_group_count = s.automatic_group_count;
   size_buffers(s, broker);
+  shrink_tables(s, options);
   broker.groups_options.initial_rebalance_delay = 100 * kMillisecond;
   broker.groups_options.session_timeout_ms_min = 100;
   broker.groups_options.command_bytes_max = group.frame_bytes_max / 2;

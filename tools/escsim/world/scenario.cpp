@@ -234,6 +234,25 @@ void add_transactions(Scenario& s, std::uint64_t seed) {
   let_learners_catch_up(s, 1);
 }
 
+// A table stays full for the rest of a seed, so clients that must make progress cannot share it.
+void add_small_tables(Scenario& s, Prng prng) {
+  s.reads_behind_writes = prng.chance(1, 3);
+  if (prng.chance(1, 4)) s.epochs_max = static_cast<std::uint32_t>(prng.between(2, 4));
+  if (s.event_producers > 0 && !s.output_ids && prng.chance(1, 2))
+    s.event_ids_max = static_cast<std::uint32_t>(prng.between(5, 60));
+  if (!prng.chance(1, 4)) return;
+  s.short_lived_producers = true;
+  s.raises_topic_factor = false;
+  s.changes_automatic_topic = !s.mirrored && prng.chance(1, 2);
+  if (prng.chance(1, 3)) s.expected_batches_max = static_cast<std::uint32_t>(prng.between(1, 4));
+  if (s.jobs > 0 || s.expires_after > 0 || prng.chance(1, 3)) return;
+  s.producers_max = static_cast<std::uint32_t>(prng.between(1, 8));
+  s.idempotent_producers = 0;
+  // A step of the log time would make producers idle that still retry.
+  s.clock_offset_max = s.wall_every = 0;
+  s.days_wrong = false;
+}
+
 Scenario with_modes(std::uint64_t seed, std::uint32_t nodes, Features features);
 
 Scenario with_datagram_paths(std::uint64_t seed, std::uint32_t nodes, Features others) {
@@ -464,6 +483,7 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Features feature
     s.stale_client = s.topic_changes;
   }
   if (features.has(Feature::transactions)) add_transactions(s, seed);
+  if (features.has(Feature::small_tables)) add_small_tables(s, Prng(seed).fork(83));
   return s;
 }
 
@@ -502,7 +522,8 @@ std::string Scenario::describe() const {
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
       "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
       "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={} move={}ms "
-      "splits={} balance_delay={}ms outage={} topic_factor={} long_cut={}ms cleanup_changes={}{}",
+      "splits={} balance_delay={}ms outage={} topic_factor={} long_cut={}ms cleanup_changes={} "
+      "short_lived={}/{} limits: producers={} ids={} epochs={} expected={}{}",
       nodes, cores, groups, later_groups, partitions, producers, idempotent_producers, event_producers,
       group_members, lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay),
       segment_bytes, ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after),
@@ -516,6 +537,8 @@ std::string Scenario::describe() const {
       append_time, ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
       output_compacted, fetch_sessions, racks, ms(move_every), splits, ms(balance_delay),
       std::to_underlying(outage), raises_topic_factor ? 5 : 3, ms(long_cut_every), cleanup_changes,
+      short_lived_producers, changes_automatic_topic, producers_max, event_ids_max, epochs_max,
+      expected_batches_max,
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

@@ -64,6 +64,16 @@ struct Scenario {
   bool fetch_sessions = false;  // consumers use incremental fetch sessions
   bool racks = false;           // each node has its own rack, and consumers also fetch from followers
 
+  bool reads_behind_writes = false;  // producers send ListOffsets right after a batch
+  bool short_lived_producers = false;
+  bool changes_automatic_topic = false;  // they also extend and delete their topic
+
+  // Limits, which are equal on all nodes. 0 keeps the default.
+  std::uint32_t producers_max = 0;
+  std::uint32_t event_ids_max = 0;
+  std::uint32_t epochs_max = 0;
+  std::uint32_t expected_batches_max = 0;
+
   // Transactions.
   std::uint32_t jobs = 0;       // transactional ids
   std::uint32_t rivals = 0;     // of these: a second producer takes the id
