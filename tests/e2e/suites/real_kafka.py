@@ -26,6 +26,7 @@ MEANT = {
     "Unknown compression codec": r"Produce: a codec that does not exist .* escd 76",
     "`LogAppendTime` set by the client": r"Produce: the time of the log, set by the client .* escd (32|None)",
     "Producer id without an epoch": r"Produce: a producer without an epoch .* escd (87|None)",
+    "Unknown producer that does not begin at sequence 0": r"Produce: a sequence that does not begin at 0 .* escd (19|None)",
     "Retry of an idempotent batch": r"Produce: .*log_append_time_ms: .* escd -1",
     "InitProducerId 6": r"(InitProducerId: .* \(6\): |ApiVersions: usual .*: apis\[22\]: .* escd versions 0-6)",
     "Setting with a null value": r"(CreateTopics: a setting without a value|\w*AlterConfigs: no value) ",
