@@ -1,6 +1,7 @@
 """escd processes of a measurement: one node, or a cluster on this machine, in a temporary directory."""
 
 import json
+import os
 import random
 import shutil
 import signal
@@ -71,7 +72,8 @@ class Server:
 
     def start(self):
         self.log = open(self.directory / "escd.log", "ab")
-        self.process = subprocess.Popen(self.command, stdout=self.log, stderr=self.log)
+        # The data is temporary. Earlier releases ignore this variable, but would reject the setting.
+        self.process = subprocess.Popen(self.command, stdout=self.log, stderr=self.log, env=os.environ | {"ESCD_ALLOW_VOLATILE_STORAGE": "true"})
         self.started = time.monotonic()
 
     def wait_ready(self):

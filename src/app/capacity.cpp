@@ -60,7 +60,8 @@ host::Requirements requirements_of(const Config& config, const topo::Plan& plan)
           .files_per_core = store::ResourceLimits().open_files_max,
           .locked_bytes = cores * memory.frame_arena_bytes,
           .memory_bytes = kProcessBytes + cores * of_core + plan.side_threads * of_pools,
-          .io_backend = config.tuning.io_backend};
+          .io_backend = config.tuning.io_backend,
+          .allows_volatile_storage = config.allow_volatile_storage};
 }
 
 }  // namespace esc::app

@@ -340,6 +340,9 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(text(ESC_KEY(wal_dir),
                       "Directory of the write-ahead logs (WAL). Set it to keep them on a separate disk. If "
                       "empty, the node uses data_dir."));
+  keys.push_back(number(ESC_KEY(allow_volatile_storage), KeyKind::boolean, 0, 1,
+                        "Allow data_dir and wal_dir on a tmpfs, a ramfs or the overlayfs of a container. "
+                        "Acknowledged records are then lost at a reboot, or with the container."));
   keys.push_back(number(
       "raft_groups", ESC_FIELD(groups), KeyKind::count, 0, 256,
       "Number of Raft groups in a new cluster. Use the same value on all nodes. With the value 0, a single "
@@ -356,8 +359,8 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
                       "same client.rack fetch from this node. If empty, the node keeps the rack that the "
                       "cluster has recorded for it, if any."));
   keys.push_back(text(ESC_KEY(node.cluster_id),
-                      "Expected cluster id. The node rejects a data directory that has a different id. If "
-                      "empty, the node accepts the stored id."));
+                      "Expected cluster id. A single node rejects a data directory that is empty or has a "
+                      "different id. If empty, the node accepts the stored id."));
   keys.push_back(duration(ESC_KEY(node.latency_budget_us), kMicrosecond, 0, 60'000'000,
                           "Time inside this node that 99 % of its produce requests should not exceed. The "
                           "node only monitors this budget. 0 means no budget."));

@@ -16,11 +16,13 @@
 #include "esc/base/random_bytes.h"
 #include "esc/io/posix_files.h"
 #include "esc/replica/raft_group_directory.h"
+#include "first_start.h"
 
 namespace esc::app {
 namespace {
 
 constexpr const char* kAuthorizationFile = "/rights";  // exists while kafka.authorization is on
+constexpr const char* kPortFile = "/kafka.port";
 
 // A random id in Kafka's style: 22 characters of URL-safe base64.
 std::string new_cluster_id() {
@@ -137,12 +139,23 @@ Result<IdentityFile> begin_identity(const Config& config, std::uint32_t groups_d
                       .began_alone = config.cluster.nodes.size() < 2};
 }
 
+// A member of a cluster sets an old WAL aside, but a single node has no other copy of the data.
+Status check_empty(io::Files& files, const Config& config) {
+  const auto in_wal = groups_present(files, config.wal_dir);
+  if (!in_wal) return std::unexpected(in_wal.error());
+  if (*in_wal == 0 || config.cluster.nodes.size() >= 2) return check_first_start(config);
+  return fail(Errc::invalid_argument,
+              "data directory " + config.data_dir + " has no data, but wal_dir " + config.wal_dir +
+                  " does: mount the data disk, or correct data_dir. To start a new cluster, empty wal_dir");
+}
+
 // Fails if a single node has lost a Raft group's directory, which it would otherwise recreate empty. All
-// directories exist before any Raft group writes a checkpoint, so a checkpoint proves the loss.
+// directories exist before any Raft group writes a checkpoint or the node is ready, so a checkpoint or the
+// port file proves the loss.
 Status check_directories(io::Files& files, const Config& config, std::uint32_t groups) {
   if (config.cluster.nodes.size() >= 2) return {};
   std::string missing;
-  bool served = false;
+  bool served = files.exists(config.data_dir + kPortFile).value_or(true);
   for (std::uint32_t id = 0; id < groups; ++id) {
     const std::string directory = config.data_dir + "/" + replica::group_directory(RaftGroupId(id));
     const auto exists = files.exists(directory);
@@ -255,6 +268,8 @@ Result<std::optional<IdentityFile>> DataDirectory::identify(const Config& config
   }
   const bool is_new = !*found;
   is_new_ = is_new && *present == 0;
+  if (Status status = is_new_ ? check_empty(files, config) : Status(); !status)
+    return std::unexpected(status.error());
   if (is_new) {
     auto begun = begin_identity(config, groups_default, *present);
     if (!begun) return std::unexpected(std::move(begun.error()));
@@ -265,7 +280,8 @@ Result<std::optional<IdentityFile>> DataDirectory::identify(const Config& config
                .cluster_number = number_of(file.cluster_id),
                .groups = file.groups,
                .later_groups = file.later_groups,
-               .began_alone = file.began_alone};
+               .began_alone = file.began_alone,
+               .has_replaced_disk = has_replaced_disk(config)};
   if (Status status = check_identity(config, file, identity_); !status)
     return std::unexpected(status.error());
   if (Status status = check_groups(config, file, *present); !status) return std::unexpected(status.error());
@@ -298,7 +314,7 @@ void DataDirectory::write_port(std::uint16_t port) const {
   io::PosixFiles files;
   const std::string text = std::to_string(port) + "\n";
   // Best effort: only scripts read it.
-  (void)io::write_file_atomically(files, path_ + "/kafka.port", as_bytes(text)).has_value();
+  (void)io::write_file_atomically(files, path_ + kPortFile, as_bytes(text)).has_value();
 }
 
 // Assumes that ACLs are enforced if the file cannot be checked.

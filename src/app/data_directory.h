@@ -17,6 +17,7 @@ struct NodeIdentity {
   std::uint32_t groups = 1;
   std::uint32_t later_groups = 0;  // how many of the Raft groups were added after bootstrap
   bool began_alone = false;        // the directory was created by a single node
+  bool has_replaced_disk = false;  // see first_start.h
 };
 
 // Returns the absolute path of the admin socket. Any process that can open it is an administrator.

@@ -112,7 +112,7 @@ replica::RaftGroupOptions group_options(const Config& config, const NodeIdentity
   // A node that joins has no initial voters, so it waits until the cluster adds it. A cluster that is too
   // large for one Raft group needs a replication factor, and bootstraps on its first nodes.
   const std::vector<ClusterNode>& nodes = config.cluster.nodes;
-  if (!config.cluster.join &&
+  if (!config.cluster.join && !identity.has_replaced_disk &&
       (nodes.size() <= raft::kVotersMax || config.topics.default_replication_factor != 0)) {
     for (std::size_t i = 0; i < std::min(nodes.size(), raft::kVotersMax); ++i)
       group.members.voters.push_back(nodes[i].id);

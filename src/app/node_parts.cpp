@@ -9,6 +9,7 @@
 #include "authentication.h"
 #include "capacity.h"
 #include "datagram_path.h"
+#include "disk_record.h"
 #include "esc/app/build_info.h"
 #include "esc/base/wall_clock.h"
 #include "esc/host/descriptors.h"
@@ -16,6 +17,7 @@
 #include "esc/mirror/thread.h"
 #include "esc/monitor/mirror_metrics.h"
 #include "esc/shard/saved_layout.h"
+#include "first_start.h"
 #include "http_access.h"
 #include "module_options.h"
 #include "own_address.h"
@@ -238,15 +240,25 @@ Status NodeParts::create_cores(const NodeIdentity& identity) {
   return {};
 }
 
-// A disk that is not mounted looks like a first start. An operator who sets node.cluster_id expects data.
-void NodeParts::report_new_data() {
-  const bool expected = !config.node.cluster_id.empty();
-  log.log(expected ? obs::LogLevel::warn : obs::LogLevel::info, "data_new",
-          {{"directory", config.data_dir},
-           {"cause", "the directory was empty, so this node starts without data"},
-           {"fix",
-            "this is normal at the first start; otherwise stop the node, then mount its data disk or correct "
-            "data_dir"}});
+void NodeParts::report_new_data(const NodeIdentity& identity) {
+  if (identity.has_replaced_disk) {
+    return log.warn(
+        "disk_replaced",
+        {{"directory", config.data_dir},
+         {"cause",
+          "the node had its data on another file system, so it waits for a copy from the other nodes"},
+         {"fix",
+          "if no node has the data, mount their disks or restore a backup; to start a new cluster, "
+          "delete the file in the field record on all nodes"},
+         {"record", disk_record_path(config.data_dir)}});
+  }
+  log.info(
+      "data_new",
+      {{"directory", config.data_dir},
+       {"cause", "the directory was empty, so this node starts without data"},
+       {"fix",
+        "this is normal at the first start; otherwise stop the node, then mount its data disk or correct "
+        "data_dir"}});
 }
 
 void NodeParts::report_open_addresses(const NodeIdentity& identity) {
@@ -287,7 +299,8 @@ Status NodeParts::open() {
   auto opened = DataDirectory::open(config, default_raft_groups(config, cores));
   if (!opened) return std::unexpected(std::move(opened.error()));
   const NodeIdentity& identity = directory.emplace(std::move(*opened)).identity();
-  if (directory->is_new()) report_new_data();
+  if (directory->is_new()) report_new_data(identity);
+  record_disk(config, identity.cluster_id);
   control.authorization_enforced.store(
       config.kafka.authorization == Authorization::on || directory->authorization_was_enforced(),
       std::memory_order_relaxed);

@@ -83,7 +83,7 @@ struct NodeParts {
   std::unique_ptr<ops::HttpServer> admin;  // reads registry and state
 
  private:
-  void report_new_data();
+  void report_new_data(const NodeIdentity& identity);
   void log_warnings();
   void report_open_addresses(const NodeIdentity& identity);
   [[nodiscard]] Status read_certificates(const NodeIdentity& identity);

@@ -85,6 +85,11 @@ std::vector<std::string> mount_points(const std::string& file) {
   return points;
 }
 
+std::filesystem::path resolved(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
+}
+
 StoragePlace read_place(std::string key, const std::string& wanted) {
   std::string path = wanted;
   bool closed = false;
@@ -122,18 +127,23 @@ ClockState read_clock_state() {
 }
 
 std::string unmounted_above(const std::string& path, const std::string& fstab, const std::string& mounts) {
-  std::error_code error;
-  const std::filesystem::path absolute =
-      std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
   const std::vector<std::string> planned = mount_points(fstab);
   const std::vector<std::string> mounted = mount_points(mounts);
-  for (std::filesystem::path at = absolute; at.has_relative_path(); at = at.parent_path()) {
+  for (std::filesystem::path at = resolved(path); at.has_relative_path(); at = at.parent_path()) {
     const std::string point = at.string();
     if (std::ranges::find(mounted, point) != mounted.end()) return {};
     if (std::ranges::find(planned, point) == planned.end()) continue;
     return contents_of(point) == StoragePlace::Contents::nothing ? point : std::string();
   }
   return {};
+}
+
+std::string mount_point_of(const std::string& path) {
+  const std::vector<std::string> mounted = mount_points("/proc/self/mounts");
+  for (std::filesystem::path at = resolved(path); at.has_relative_path(); at = at.parent_path()) {
+    if (std::ranges::find(mounted, at.string()) != mounted.end()) return at;
+  }
+  return "/";
 }
 
 MachineFacts read_machine(const std::string& data_dir, const std::string& wal_dir,

@@ -48,16 +48,17 @@ struct FileSystem {
   std::string_view name;
   std::string_view failure;  // empty if the file system is suitable
   std::string_view fix;
+  bool is_volatile = false;
 };
 constexpr std::string_view kInMemory = "all data is lost at a reboot";
 constexpr std::string_view kOnDisk = "choose a directory on a disk";
 constexpr std::string_view kElsewhere = "write durability and latency depend on another program";
 constexpr std::string_view kLocal = "choose a directory on a local disk";
 constexpr std::array kFileSystems = {
-    FileSystem{0x01021994, "tmpfs", kInMemory, kOnDisk},
-    FileSystem{0x858458f6, "ramfs", kInMemory, kOnDisk},
+    FileSystem{0x01021994, "tmpfs", kInMemory, kOnDisk, true},
+    FileSystem{0x858458f6, "ramfs", kInMemory, kOnDisk, true},
     FileSystem{0x794c7630, "overlayfs", "the data is deleted together with the container",
-               "mount a volume there"},
+               "mount a volume there", true},
     FileSystem{0x6969, "NFS", kElsewhere, kLocal},
     FileSystem{0xff534d42, "CIFS", kElsewhere, kLocal},
     FileSystem{0xfe534d42, "SMB", kElsewhere, kLocal},
@@ -119,7 +120,8 @@ Finding evaluate_unmounted(const StoragePlace& place) {
                       place.unmounted)};
 }
 
-Finding evaluate_place(const StoragePlace& place, std::uint64_t least_bytes, const std::string& user) {
+Finding evaluate_place(const StoragePlace& place, std::uint64_t least_bytes, const std::string& user,
+                       bool allows_volatile) {
   if (!place.unmounted.empty()) return evaluate_unmounted(place);
   if (!place.is_directory || !place.writable) return evaluate_unusable(place, user);
   Finding finding{.subject = place.key, .event = "volatile_directory", .says = place.path};
@@ -129,6 +131,11 @@ Finding evaluate_place(const StoragePlace& place, std::uint64_t least_bytes, con
     finding.grade = Grade::risk;
     finding.says += fmt::format(": {}", known->failure);
     finding.fix = known->fix;
+    if (known->is_volatile && !allows_volatile) {
+      finding.grade = Grade::failure;
+      finding.event = "";
+      finding.fix += "; for data that may be lost, set allow_volatile_storage = true";
+    }
     return finding;
   }
   finding.says += fmt::format(", {} free", memory_size(place.free_bytes));
@@ -214,8 +221,8 @@ std::vector<Finding> evaluate_machine(const Requirements& needs, const MachineFa
                                 evaluate_io_uring(needs.io_backend, facts)};
   const std::uint64_t logs = needs.raft_groups * needs.wal_bytes_per_raft_group;
   for (const StoragePlace& place : facts.places)
-    findings.push_back(
-        evaluate_place(place, place.key == "data_dir" && facts.places.size() > 1 ? 0 : logs, facts.user));
+    findings.push_back(evaluate_place(place, place.key == "data_dir" && facts.places.size() > 1 ? 0 : logs,
+                                      facts.user, needs.allows_volatile_storage));
   findings.push_back(evaluate_open_files(needs, facts));
   if (!uses_epoll(needs.io_backend, facts.io_uring_error))
     findings.push_back(evaluate_locked_memory(needs, facts));

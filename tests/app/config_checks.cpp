@@ -8,6 +8,7 @@
 #include <stdexcept>
 
 #include "../../src/app/authentication.h"
+#include "../../src/app/capacity.h"
 #include "../../src/app/datagram_path.h"
 #include "../../src/app/module_options.h"
 #include "../../src/broker/groups/coordinators.h"
@@ -227,6 +228,12 @@ Observed observe_lane_zero_copy(TestNode& node) {
   return plan_datagram_path_on(found, node.config().tuning.net, node.parts().plan).ports.zero_copy;
 }
 
+bool may_start_empty(TestNode& node) {
+  Config config = node.config();
+  config.data_dir = config.wal_dir = node.sandbox().expand("{dir}/empty");
+  return DataDirectory::check(config).has_value();
+}
+
 // --- the checks ---------------------------------------------------------------------------------------
 
 Checks identity_checks() {
@@ -255,7 +262,9 @@ Checks identity_checks() {
       {"node.name", "rack-3", true, ESC_OBSERVE(ready_line_has(node, " name=rack-3"))},
       {"node.rack", "eu-1a", "eu-1a", ESC_OBSERVE(broker_of(node).own_record().rack)},
       {"node.latency_budget_us", "7ms", 7 * kMillisecond, ESC_OBSERVE(broker_of(node).latency_budget)},
-      {"node.cluster_id", "second", "second", ESC_OBSERVE(broker_of(node).cluster_id)},
+      {"node.cluster_id", "second", false, ESC_OBSERVE(may_start_empty(node)), {{"data_dir", "{dir}"}}},
+      {"allow_volatile_storage", "true", true,
+       ESC_OBSERVE(requirements_of(node.config(), node.parts().plan).allows_volatile_storage)},
       {"log.level",
        "debug",
        {true, obs::LogLevel::debug},
@@ -643,6 +652,8 @@ Checks limit_checks() {
 }  // namespace
 
 void write_config_files(const Sandbox& sandbox) {
+  sandbox.write("node.toml",
+                "version = 1\ncluster_id = \"second\"\nnode_id = 1\ngroups = 1\nmode = \"single\"\n");
   static const tls::test::Pem first = tls::test::make_certificate("a");
   static const tls::test::Pem second = tls::test::make_certificate("b");
   sandbox.write("a.crt", first.certificate);

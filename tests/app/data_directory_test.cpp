@@ -92,16 +92,31 @@ TEST_F(DataDirectoryTest, remembers_cluster_node_and_groups) {
 }
 
 TEST_F(DataDirectoryTest, says_whether_anything_was_there) {
-  Config named = single();
-  named.node.cluster_id = "the-one-of-before";
-  {
-    const auto first = DataDirectory::open(named, 1);
-    ASSERT_TRUE(first.has_value()) << "a first start may name the cluster";
-    EXPECT_TRUE(first->is_new());
+  for (const bool is_first : {true, false}) {
+    const auto opened = DataDirectory::open(single(), 1);
+    ASSERT_TRUE(opened.has_value());
+    EXPECT_EQ(opened->is_new(), is_first);
   }
-  const auto again = DataDirectory::open(named, 1);
-  ASSERT_TRUE(again.has_value());
-  EXPECT_FALSE(again->is_new());
+}
+
+TEST_F(DataDirectoryTest, no_cluster_starts_where_there_should_be_data) {
+  Config named = single();
+  named.node.cluster_id = "earlier";
+  EXPECT_NE(rejection(named).find("node.cluster_id expects"), std::string::npos);
+  Config with_wal = single();
+  with_wal.wal_dir = directory_ + "/wal";
+  std::filesystem::create_directories(directory_ + "/wal/group-0");
+  EXPECT_NE(rejection(with_wal).find("but wal_dir"), std::string::npos);
+  std::filesystem::create_directories(directory_ + "/data/var/lib/escd");
+  std::ofstream(directory_ + "/data/var/lib/escd/node.toml") << "version = 1\n";
+  for (const Config& config : {single(), member(1)})
+    EXPECT_NE(rejection(config).find("/data/var/lib/escd does"), std::string::npos);
+  EXPECT_FALSE(std::filesystem::exists(path()));
+}
+
+TEST_F(DataDirectoryTest, a_single_node_that_has_served_does_not_start_without_its_raft_groups) {
+  DataDirectory::open(single(), 1)->write_port(9092);
+  EXPECT_NE(rejection(single()).find("group-0 is missing"), std::string::npos);
 }
 
 TEST_F(DataDirectoryTest, one_process_at_a_time) {
@@ -136,6 +151,8 @@ TEST_F(DataDirectoryTest, a_member_of_a_cluster_never_runs_alone) {
 
 TEST_F(DataDirectoryTest, a_single_nodes_directory_becomes_a_clusters_when_that_has_its_id) {
   Config alone = single();
+  std::filesystem::create_directories(alone.data_dir);
+  write_identity_text("version = 1\ncluster_id = \"mine\"\nnode_id = 1\ngroups = 3\nmode = \"single\"\n");
   alone.node.cluster_id = "mine";
   EXPECT_EQ(rejection(alone), "");
   EXPECT_NE(rejection(member(1)).find("belongs to a single node"), std::string::npos);

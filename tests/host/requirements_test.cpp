@@ -80,12 +80,15 @@ TEST(Requirements, forbidden_io_uring_is_a_failure_only_if_the_setting_requires_
   EXPECT_EQ(evaluate_machine(needs, good_machine()).at(1).event, "epoll_chosen");
 }
 
-TEST(Requirements, directories_that_do_not_last_are_a_risk) {
+TEST(Requirements, directories_that_do_not_last_are_a_risk_and_volatile_ones_need_a_setting) {
   for (const std::uint64_t type : {0x01021994U, 0x794c7630U, 0x6969U}) {
     MachineFacts facts = good_machine();
     facts.places[0].file_system = type;
-    EXPECT_EQ(only_trouble(facts).grade, Grade::risk);
+    EXPECT_EQ(only_trouble(facts).grade, type == 0x6969U ? Grade::risk : Grade::failure);
     EXPECT_EQ(only_trouble(facts).subject, "data_dir");
+    Requirements allowing = needs_of(2);
+    allowing.allows_volatile_storage = true;
+    EXPECT_EQ(std::ranges::count(evaluate_machine(allowing, facts), Grade::risk, &Finding::grade), 1);
   }
   MachineFacts facts = good_machine();
   facts.places[0].free_bytes = 10 * kMiB;

@@ -367,6 +367,7 @@ struct Config {
   std::string profile = "laptop";  // name of the profile the tuning came from
   std::string data_dir;
   std::string wal_dir;  // equals data_dir unless set
+  bool allow_volatile_storage = false;
   // The initial number of Raft groups. 0 selects kClusterGroupsDefault in a cluster, and one per data core on
   // a single node.
   std::uint32_t groups = 0;

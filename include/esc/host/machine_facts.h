@@ -54,5 +54,7 @@ struct MachineFacts {
 // an empty string. Ignores noauto entries. The file `mounts` lists the current mounts in fstab format.
 [[nodiscard]] std::string unmounted_above(const std::string& path, const std::string& fstab,
                                           const std::string& mounts);
+// Returns the mount point of the file system that has `path`, or would have it.
+[[nodiscard]] std::string mount_point_of(const std::string& path);
 
 }  // namespace esc::host

@@ -25,6 +25,7 @@ struct Requirements {
   std::uint64_t locked_bytes = 0;
   std::uint64_t memory_bytes = 0;
   IoChoice io_backend = IoChoice::automatic;
+  bool allows_volatile_storage = false;
 };
 
 // Returns one finding for each requirement. The function reads nothing but its arguments.

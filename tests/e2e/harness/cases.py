@@ -12,6 +12,7 @@ import os
 import random
 import shutil
 import signal
+import subprocess
 import sys
 import time
 import traceback
@@ -153,6 +154,9 @@ def _child(case, context, pipe):
     for name in ("ESC_BOOTSTRAP", "ESC_COMMAND_CONFIG", "ESC_CONTEXT"):
         os.environ.pop(name, None)
     os.environ["ESC_CONFIG_DIR"] = str(context.dir.resolve() / "esctl-contexts")
+    os.environ["XDG_STATE_HOME"] = str(context.dir.resolve() / "state")
+    if subprocess.check_output(["stat", "--file-system", "--format=%T", context.dir], text=True).strip() in ("tmpfs", "ramfs", "overlayfs"):
+        os.environ["ESCD_ALLOW_VOLATILE_STORAGE"] = "true"
     verdict, reason = _PASS, ""
     try:
         case.function(context)

@@ -90,6 +90,10 @@ class Server:
         machine.output("cp", "--archive", base / "var", var)
         (var / "lib" / "man-db" / "auto-update").unlink(missing_ok=True)  # each installation would index all pages
         machine.output("mount", "--bind", var, self.root / "var")
+        # The manual's second disk. A node rejects the overlayfs.
+        for path in (var / "nvme", self.root / "nvme"):
+            path.mkdir()
+        machine.output("mount", "--bind", var / "nvme", self.root / "nvme")
 
     def _connect(self) -> None:
         plug, process = f"port{self.number}", str(self.machine.process)
