@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <utility>
+#include <vector>
 
 #include "esc/async_client/configs.h"
 #include "esc/async_client/look_back.h"
@@ -20,6 +22,11 @@ std::unexpected<ApiError> leaderless(const std::string& topic) {
   return reject(
       503, 50302,
       "topic " + topic + " has partitions without a leader: try again when a majority of the nodes is up");
+}
+
+std::string rejection_of(Point point, const Offsets& ends, Point::Use use) {
+  const auto offsets = ends | std::views::values;
+  return point.rejection(std::vector(offsets.begin(), offsets.end()), use);
 }
 
 }  // namespace
@@ -56,8 +63,18 @@ Task<Outcome<Offsets>> ends_of(Kafka& kafka, const std::string& topic,
 }
 
 // Fails instead of guessing an offset, because callers use the result to delete records and reset offsets.
-Task<Outcome<Offsets>> offsets_of(Kafka& kafka, const std::string& topic, Point point, const Offsets& ends) {
+Task<Outcome<Offsets>> offsets_of(Kafka& kafka, const std::string& topic, Point point, const Offsets& ends,
+                                  Point::Use use) {
   if (point.kind == Point::Kind::end) co_return ends;
+  if (!rejection_of(point, ends, use).empty()) {
+    // `ends` may have the last stable offsets, which an existing offset can exceed.
+    std::set<std::int32_t> partitions;
+    for (const auto& [spot, end] : ends) partitions.insert(spot.partition);
+    const auto latest = co_await ends_of(kafka, topic, partitions);
+    if (!latest) co_return std::unexpected(latest.error());
+    if (std::string text = rejection_of(point, *latest, use); !text.empty())
+      co_return reject(400, std::move(text));
+  }
   const bool has_gaps = point.kind == Point::Kind::last && co_await is_compacted(kafka, topic);
   if (has_gaps) co_return co_await begin_of_last(kafka, topic, ends, point.value);
   const std::int64_t timestamp = point.kind == Point::Kind::time ? point.value : wire::kEarliestTimestamp;

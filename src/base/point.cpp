@@ -26,4 +26,16 @@ std::int64_t Point::within(std::int64_t found, std::int64_t end) const {
   return kind == Kind::offset ? std::clamp(value, found, std::max(found, end)) : found;
 }
 
+std::string Point::rejection(std::span<const std::int64_t> ends, Use use) const {
+  if (kind != Kind::offset || ends.empty()) return {};
+  const auto [lowest, highest] = std::ranges::minmax(ends);
+  if (value <= (use == Use::read ? highest : lowest)) return {};
+  const std::string offset = "offset " + std::to_string(value) + " is beyond the end";
+  if (value <= highest)
+    return offset + " of a partition, which is " + std::to_string(lowest) +
+           "; select the partitions that have this offset";
+  return offset + ", which is " + std::to_string(highest) +
+         "; for the end, write end, and for a time, write 2026-01-31T14:30Z or ms:TIME";
+}
+
 }  // namespace esc

@@ -34,6 +34,9 @@ Result<PartitionOffsets> targets_from_file(Session& session, const GroupResetOpt
   auto targets = clamp_offsets(session, *wanted);
   if (!targets) return targets;
   for (const auto& [partition, offset] : *targets) {
+    if (offset < wanted->at(partition))
+      return fail(Errc::invalid_argument, fmt::format("offset {} of {} is beyond the end, which is {}",
+                                                      wanted->at(partition), partition.text(), offset));
     if (offset != wanted->at(partition))
       fmt::print(stderr, "esctl: offset {} of {} is out of range, so the new offset is {}\n",
                  wanted->at(partition), partition.text(), offset);
@@ -72,7 +75,7 @@ Result<PartitionOffsets> find_targets(Session& session, const GroupResetOptions&
   const auto partitions = select_partitions(session, topics, reset.partitions);
   if (!partitions) return std::unexpected(partitions.error());
   return reset.shift ? shifted_targets(session, reset, *partitions, committed)
-                     : find_places(session, *partitions, reset.to);
+                     : find_places(session, *partitions, reset.to, Point::Use::read);
 }
 
 // Tests the ACLs of all topics first, so that a denial leaves all offsets unchanged. The server authorizes a

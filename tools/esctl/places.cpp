@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
 #include <utility>
 
-#include "esc/base/point.h"
 #include "esc/base/wall_clock.h"
 #include "esc/wire/api/list_offsets.h"
 
@@ -39,7 +39,7 @@ Result<PartitionSet> select_partitions(Session& session, const std::vector<std::
 }
 
 Result<PartitionOffsets> find_places(Session& session, const PartitionSet& partitions,
-                                     const std::string& position, Isolation isolation) {
+                                     const std::string& position, Point::Use use, Isolation isolation) {
   using Kind = Point::Kind;
   const auto point = Point::parse(position, wall_ms());
   if (!point) return fail(Errc::invalid_argument, check_place(position));
@@ -48,6 +48,9 @@ Result<PartitionOffsets> find_places(Session& session, const PartitionSet& parti
   // The ends come first, so that a record which arrives between the two requests is not skipped.
   auto offsets = list_offsets(session, partitions, wire::kLatestTimestamp, isolation);
   if (!offsets || point->kind == Kind::end) return offsets;
+  const auto ends = *offsets | std::views::values;
+  if (std::string text = point->rejection(std::vector(ends.begin(), ends.end()), use); !text.empty())
+    return fail(Errc::invalid_argument, std::move(text));
   // Negative timestamps have special meanings.
   const auto firsts = list_offsets(
       session, partitions,

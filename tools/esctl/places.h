@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "esc/base/point.h"
 #include "offsets_client.h"
 
 namespace esc::esctl {
@@ -21,9 +22,9 @@ namespace esc::esctl {
                                                      const std::vector<std::int32_t>& indexes);
 
 // Returns an offset within the range of each partition. With read_committed, "end" and "last:COUNT" refer to
-// the last stable offset.
+// the last stable offset. Fails if Point::rejection() objects.
 [[nodiscard]] Result<PartitionOffsets> find_places(Session& session, const PartitionSet& partitions,
-                                                   const std::string& position,
+                                                   const std::string& position, Point::Use use,
                                                    Isolation isolation = Isolation::read_uncommitted);
 // Replaces each offset that is out of range with the partition's earliest or latest offset.
 [[nodiscard]] Result<PartitionOffsets> clamp_offsets(Session& session, PartitionOffsets offsets);

@@ -94,20 +94,14 @@ class TopicConsumer final : RecordSink {
     auto partitions = select_partitions(session_, wanted_.topics, wanted_.partitions);
     if (!partitions) return std::unexpected(partitions.error());
     partitions_ = std::move(*partitions);
-    auto firsts = find_places(session_, partitions_, wanted_.from, wanted_.isolation);
+    auto firsts = find_places(session_, partitions_, wanted_.from, Point::Use::read, wanted_.isolation);
     if (!firsts) return std::unexpected(firsts.error());
     firsts_ = std::move(*firsts);
-    const std::int64_t offset = parse_integer(wanted_.from).value_or(0);
-    if (std::ranges::all_of(firsts_, [offset](const auto& first) { return first.second < offset; }))
-      fmt::print(stderr,
-                 "esctl: no partition has reached offset {0}, so reading starts at the end. For a timestamp, "
-                 "use --from ms:{0}\n",
-                 offset);
     if (wanted_.follow) return {};
-    auto ends = find_places(session_, partitions_, wanted_.until);
+    auto ends = find_places(session_, partitions_, wanted_.until, Point::Use::read);
     if (!ends) return std::unexpected(ends.error());
     ends_ = std::move(*ends);
-    const auto readable = find_places(session_, partitions_, "end", wanted_.isolation);
+    const auto readable = find_places(session_, partitions_, "end", Point::Use::read, wanted_.isolation);
     if (!readable) return std::unexpected(readable.error());
     for (auto& [partition, end] : ends_) {
       if (readable->at(partition) < end) blocked_ = partition;

@@ -53,9 +53,9 @@ Status topic_empty(const Options& options, const TopicEmptyOptions& topic) {
   Session session = options.session();
   const auto partitions = select_partitions(session, {topic.name}, topic.partitions);
   if (!partitions) return std::unexpected(partitions.error());
-  const auto firsts = find_places(session, *partitions, "earliest");
+  const auto firsts = find_places(session, *partitions, "earliest", Point::Use::read);
   if (!firsts) return std::unexpected(firsts.error());
-  const auto places = find_places(session, *partitions, topic.before);
+  const auto places = find_places(session, *partitions, topic.before, Point::Use::deletion);
   if (!places) return std::unexpected(places.error());
   TopicMaps leaders;
   Json list = Json::array();

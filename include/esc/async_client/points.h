@@ -28,7 +28,8 @@ namespace esc::async_client {
 
 // Returns, for each partition in `ends`, the offset of the first record at or after `point`. If a partition
 // has no such record, the result is its end offset. If a partition has no leader, the function waits for one.
+// Fails if Point::rejection() objects.
 [[nodiscard]] Task<Outcome<Offsets>> offsets_of(Kafka& kafka, const std::string& topic, Point point,
-                                                const Offsets& ends);
+                                                const Offsets& ends, Point::Use use = Point::Use::read);
 
 }  // namespace esc::async_client

@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string>
 #include <string_view>
 
 #include "esc/base/units.h"
@@ -26,6 +28,13 @@ struct Point {
   // be the first offset at or after that time, or -1 if there is none. For the other kinds, `found` must be
   // the log start offset.
   [[nodiscard]] std::int64_t within(std::int64_t found, std::int64_t end) const;
+
+  // An offset beyond the end is usually a mistyped time. A position from which to read, now or after a reset
+  // of committed offsets, needs one partition that has reached the offset. A deletion needs all of them.
+  enum class Use : std::uint8_t { read, deletion };
+  // Returns the message that rejects the position, or an empty string. `ends` has the partitions' end
+  // offsets.
+  [[nodiscard]] std::string rejection(std::span<const std::int64_t> ends, Use use) const;
 };
 
 inline constexpr Point kPartitionStart{Point::Kind::start};

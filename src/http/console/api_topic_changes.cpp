@@ -71,7 +71,8 @@ Task<HandlerResult> api_empty_topic(Call& call) {
   if (!ends) co_return std::unexpected(ends.error());
   const auto firsts = co_await async_client::offsets_of(call.kafka, topic, kPartitionStart, *ends);
   if (!firsts) co_return std::unexpected(firsts.error());
-  const auto targets = co_await async_client::offsets_of(call.kafka, topic, before, *ends);
+  const auto targets =
+      co_await async_client::offsets_of(call.kafka, topic, before, *ends, Point::Use::deletion);
   if (!targets) co_return std::unexpected(targets.error());
   std::int64_t events = 0;
   Json list = Json::array();

@@ -40,13 +40,13 @@ def positions_and_counts_select_records(context: Context) -> None:
     _, esctl = start(context, "-p", "2", "-c", "retention.ms=-1")
     lines = "\n".join(json.dumps({"value": number, "timestamp": number * 60_000, "partition": 1}) for number in range(10))
     check_equal(esctl.json(*PRODUCE, "-f", "json", stdin=lines.encode()), {"topic": "t", "records": 10}, "the summary")
-    for options, wanted in (("", "0123456789"), ("--from 7", "789"), ("--from last:2", "89"), ("--from 99", ""), ("-p 0", ""), ("--from 1h", ""),
+    for options, wanted in (("", "0123456789"), ("--from 7", "789"), ("--from last:2", "89"), ("--from 10", ""), ("-p 0", ""), ("--from 1h", ""),
                             ("--from 1970-01-01T00:04Z --until 6", "45"), ("--from 2 --count 3 --follow", "234"), ("--until ms:120000", "01"),
                             ("--offset -3 -c 2 -e", "78"), ("--from beginning --until -8", "01"), ("--from -1h", ""),
                             ("--from 1970-01-01T02:07:00.001+02:00", "89")):
         check_equal(esctl(*CONSUME, "-f", "%v", *options.split()), wanted, options)
     check_equal(esctl("topic", "consume", "--topic", "t", "--from-beginning", "--max-messages", "1", "-f", "text"), "0\n", "Kafka's options")
-    check(b"ms:540000" in esctl.run(*CONSUME, "--from", "540000").stderr, "no warning for an offset after the end")
+    esctl.fails(FAILURE, "ms:TIME", *CONSUME, "--from", "540000")
     esctl.fails(NOT_FOUND, "2 partitions", *CONSUME, "-p", "2")
     for command in ("consume", "produce"):
         esctl.fails(NOT_FOUND, "esctl topic list", "topic", command, "missing")
