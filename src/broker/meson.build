@@ -5,7 +5,7 @@ module_sources = files(
   'requests/connection_detach.cpp', 'requests/connection_mover.cpp', 'requests/request_manager.cpp', 'requests/request_memory.cpp',
   'cluster/client_address.cpp', 'cluster/redirect.cpp', 'cluster/in_sync_message.cpp', 'cluster/catalog_waiters.cpp', 'cluster/leader_hints.cpp',
   'cluster/core_reporter.cpp', 'cluster/node_reports.cpp', 'cluster/report_exchange.cpp',
-  'cluster/limit_survey.cpp', 'cluster/node_liveness.cpp', 'cluster/node_watch.cpp', 'cluster/quorum_status.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
+  'cluster/due_deletions.cpp', 'cluster/limit_survey.cpp', 'cluster/node_liveness.cpp', 'cluster/node_watch.cpp', 'cluster/quorum_status.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
   'produce/expected_batches.cpp', 'produce/produce_queue.cpp', 'produce/produce_round.cpp', 'produce/produce_stream.cpp',
   'produce/producer_ids.cpp', 'produce/record_reader.cpp',
   'fetch/client_rack.cpp', 'fetch/failed_read.cpp', 'fetch/fetch_call.cpp', 'fetch/fetch_session.cpp', 'fetch/fetch_wait.cpp',

@@ -268,6 +268,22 @@ CatalogChange Catalog::apply_change(const command::Promote& command) {
   return {.promoted = true};
 }
 
+CatalogChange Catalog::apply_change(const command::PromoteWithHold& command) {
+  const Mirror* const mirror = find_mirror(command.promote.mirror);
+  if (mirror == nullptr) return {};
+  const Promotion& promotion = command.promote.promotion;
+  for (auto& [name, topic] : topics_) {
+    TopicSource& source = topic.source;
+    if (source.mirror != mirror->id || !matches_any(promotion.topics, name)) continue;
+    if (source.follows)
+      source.hold = {.delay_ms = mirror->delete_delay_ms, .of_compaction = source.compacts_from != 0};
+    if (!promotion.keep || source.hold.delay_ms < 0) continue;
+    source.hold.keeps_deleted = true;
+    turn_off_retention(topic.overrides);
+  }
+  return apply_change(command.promote);
+}
+
 CatalogChange Catalog::apply_change(command::UpdateCopy command) {
   Topic* const topic = known(command.topic);
   if (topic == nullptr) return {};
@@ -391,7 +407,11 @@ const GroupContents& Catalog::contents(RaftGroupId group) const {
 void Catalog::save(std::vector<std::byte>& out) const {
   ByteWriter writer(out);
   const auto sources = topic_sources();
-  const bool of_level_5 = fence_ != Fence(0);
+  std::vector<std::pair<TopicId, PromotionHold>> holds;
+  for (const auto& [id, source] : sources) {
+    if (source.hold != PromotionHold()) holds.emplace_back(id, source.hold);
+  }
+  const bool of_level_5 = fence_ != Fence(0) || !holds.empty();
   const bool of_level_4 =
       of_level_5 || !mirrors_.empty() || !sources.empty() || !logouts_.empty() || !placements_.empty() ||
       !draining_.empty() || std::ranges::any_of(users_, [](const auto& named) {
@@ -439,6 +459,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
     write_fields(writer, fence_);
     writer.number(static_cast<std::uint32_t>(deleted_.size()));
     for (const auto& [name, deleted] : deleted_) write_fields(writer, deleted);
+    write_fields(writer, holds);
   }
   if (split_) write_fields(writer, *split_);
 }
@@ -473,6 +494,9 @@ Status Catalog::load(ByteView state) {
   if (version >= kStateVersionOfLevel5) {
     fence_ = read_fields<Fence>(reader);
     for (DeletedTopic& deleted : read_fields<std::vector<DeletedTopic>>(reader)) add(std::move(deleted));
+    for (const auto& [id, hold] : read_fields<std::vector<std::pair<TopicId, PromotionHold>>>(reader)) {
+      if (Topic* const topic = known(id)) topic->source.hold = hold;
+    }
   }
   if (version >= kStateVersionOfLevel4 && !reader.at_end()) split_ = read_fields<Split>(reader);
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint cannot be decoded");

@@ -104,7 +104,7 @@ Validated alter_mirror(Mirror mirror, const Mirror& wanted) {
   return command::SetMirror{std::move(mirror)};
 }
 
-Validated promote_mirror(const Mirror& mirror, const Promotion& promotion) {
+Validated promote_mirror(FeatureLevel level, const Mirror& mirror, const Promotion& promotion) {
   if (promotion.gap < 0 || promotion.gap > kPromotionGapMax)
     return invalid_mirror("the gap must be 0 to " + std::to_string(kPromotionGapMax) + " offsets");
   const auto has_room = [](const NameFilter& filter, const NamePatterns& added) {
@@ -112,7 +112,9 @@ Validated promote_mirror(const Mirror& mirror, const Promotion& promotion) {
   };
   if (!has_room(mirror.topics, promotion.topics) || !has_room(mirror.groups, promotion.groups))
     return invalid_mirror("the mirror already excludes 20,000 patterns; promote all that remains at once");
-  return command::Promote{mirror.name, promotion};
+  const command::Promote promote{mirror.name, promotion};
+  if (level < kLevelOfPromotionHolds) return promote;
+  return command::PromoteWithHold{promote};
 }
 
 Validated resync_topic(const Catalog& master, const Mirror& mirror, const TopicId& id) {
@@ -158,7 +160,7 @@ Validated validate_mirror_change(const ValidationContext& context, const Catalog
       command.mirror.complete_at = change.mirror.complete_at;
       return command;
     }
-    case Action::promote: return promote_mirror(*mirror, change.promotion);
+    case Action::promote: return promote_mirror(context.level, *mirror, change.promotion);
     case Action::resync: return resync_topic(master, *mirror, change.topic);
     case Action::remove: return remove_mirror(master, *mirror);
     default: return invalid_mirror("the action is unknown");
@@ -184,16 +186,11 @@ Validated update_copy(const ValidationContext& context, const Mirror& mirror, co
   return command::UpdateCopy{topic.id, std::move(overrides), source};
 }
 
-// Every core holds the overrides of every topic, so values that equal the defaults are left out.
 Result<TopicOverrides> overrides_of_copy(const TopicSettings& defaults, const TopicOverrides& settings) {
   TopicSettings unlimited = defaults;
   unlimited.message_bytes_limit = std::numeric_limits<std::int32_t>::max();  // resolve() applies the limit
   std::vector<ConfigChange> changes;
-  for (const auto& [name, value] : settings) {
-    const TopicKey* const key = find_topic_key(name);
-    if (key == nullptr || value_of(*key, defaults, nullptr) != value)
-      changes.push_back({.key = name, .value = value});
-  }
+  for (const auto& [name, value] : settings) changes.push_back({.key = name, .value = value});
   return change_overrides(unlimited, {}, changes, false);
 }
 

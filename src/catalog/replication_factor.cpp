@@ -14,6 +14,7 @@ namespace {
 
 // All clients depend on the coordinators, so these tolerate two failures.
 constexpr std::size_t kReservedReplicas = 5;
+constexpr std::size_t kLeastRedundantNodes = 3;
 
 std::size_t factor_at(const Settings& settings, std::string_view key) {
   const std::string* const value = find_setting(settings, key);
@@ -76,6 +77,18 @@ std::size_t highest_factor_in(const Catalog& catalog, const NodeOptions& options
 std::size_t staying_count(const Catalog& catalog, const NodeOptions& options) {
   const auto staying = std::ranges::count(listed_nodes(catalog, options), false, &NodeRecord::leaving);
   return std::max<std::size_t>(static_cast<std::size_t>(staying) - catalog.draining().size(), 1);
+}
+
+std::size_t needed_nodes(const Catalog& catalog) {
+  return std::max(replication_factor(catalog), kLeastRedundantNodes);
+}
+
+// A cluster that has never had enough nodes lacks nothing.
+std::size_t missing_replicas(const Catalog& catalog, const NodeOptions& options) {
+  const std::size_t nodes = staying_count(catalog, options);
+  const std::size_t needed = needed_nodes(catalog);
+  const std::size_t ever = catalog.nodes().nodes.size() + catalog.nodes().removed.size();
+  return nodes < needed && ever >= needed ? needed - nodes : 0;
 }
 
 bool is_reserved(const Catalog& catalog, const NodeOptions& options, RaftGroupId group) {

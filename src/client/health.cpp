@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 
 #include "esc/base/epoll_cost.h"
@@ -61,6 +62,12 @@ class HealthEvaluator {
     evaluate_lags();
     evaluate_clocks();
     evaluate_certificates();
+    evaluate_replicas();
+    report_expiry_pause();
+    report_due_deletions(false, "records with old timestamps expire",
+                         "To keep them, raise retention.ms with esctl topic alter");
+    report_due_deletions(true, "the delete delay ends after a promotion, and records are deleted",
+                         "To keep them, run esctl mirror promote NAME --force --keep");
     report_moves();
     report_split();
     report_obstacles();
@@ -361,6 +368,53 @@ class HealthEvaluator {
       for (const auto& own : node.status->listener_certificates)
         evaluate_certificate(node, "the certificate of listener " + shown(own.listener), own.end_ms);
     }
+  }
+
+  // Without a replication factor, the operator may have chosen a small cluster.
+  void evaluate_replicas() {
+    const NodeStatus::Group* const controller = leading(0);
+    const NodeReport* const node = controller == nullptr ? nullptr : find(controller->leader_id);
+    if (node == nullptr || node->status->missing_replicas == 0) return;
+    const std::int32_t missing = node->status->missing_replicas;
+    (node->status->replication_factor > 0 ? health_.degraded : health_.notes)
+        .push_back("all partitions are under-replicated and lack " + std::to_string(missing) +
+                   (missing == 1 ? " replica" : " replicas") +
+                   ", because nodes were removed: add nodes with esctl node add");
+  }
+
+  void report_expiry_pause() {
+    const NodeStatus::Group* longest = nullptr;
+    for (std::int32_t group = 0; group < groups_; ++group) {
+      const NodeStatus::Group* const leader = leading(group);
+      if (leader != nullptr && leader->expiry_pause_ms > (longest == nullptr ? 0 : longest->expiry_pause_ms))
+        longest = leader;
+    }
+    if (longest != nullptr)
+      health_.notes.push_back(
+          "expiry is paused for " + time_text(longest->expiry_pause_ms) +
+          ", because the clock has jumped by " + time_text(longest->clock_jump_ms) +
+          " across a restart. Unless the cluster was down for so long, correct the clock now");
+  }
+
+  void report_due_deletions(bool is_after_promotion, const std::string& what, const std::string& remedy) {
+    constexpr std::size_t kNamesMax = 20;
+    std::set<std::string> topics;
+    std::int64_t in_ms = INT64_MAX;
+    for (const NodeReport& node : nodes_) {
+      if (node.status == nullptr) continue;
+      for (const NodeStatus::DueDeletion& due : node.status->due_deletions) {
+        if (due.is_after_promotion != is_after_promotion) continue;
+        topics.insert(due.topic.empty() ? "(hidden by ACLs)" : shown(due.topic));
+        in_ms = std::min(in_ms, due.in_ms);
+      }
+    }
+    if (topics.empty()) return;
+    std::string names;
+    for (const std::string& topic : topics | std::views::take(kNamesMax))
+      names += (names.empty() ? "" : ", ") + topic;
+    if (topics.size() > kNamesMax) names += " and more";
+    health_.notes.push_back((topics.size() == 1 ? "topic " : "topics ") + names + ": " + what + " in " +
+                            time_text(in_ms) + ". " + remedy);
   }
 
   void report_moves() {

@@ -205,6 +205,11 @@ catalog::CatalogCommand NodeAdmin::request_remove(NodeChangeRequest& admin_reque
                                       catalog::staying_count(master, host_.options) > factor);
   if (drains) problem = catalog::drain_problem(master, host_.options, host_.reports(), found->node);
   if (problem.empty() && !drains) problem = reject_remove(master, nodes, found->node);
+  const std::size_t left = catalog::staying_count(master, host_.options) - 1;
+  if (problem.empty() && left < catalog::needed_nodes(master) && !admin_request.reduces_replicas)
+    problem = "each partition would have only " + std::to_string(left) + " of " +
+              std::to_string(catalog::needed_nodes(master)) +
+              " replicas; first add a node, or confirm with esctl node remove --reduce-replicas";
   if (!problem.empty()) {
     admin_request.code = wire::ErrorCode::policy_violation;
     admin_request.message = std::move(problem);

@@ -38,6 +38,16 @@ std::optional<std::string> nearest_valid(const catalog::TopicKey& key, std::stri
 
 }  // namespace
 
+bool is_own_setting(wire::Array<wire::DescribeConfigsResponse::Config> configs, std::string_view name) {
+  // An empty cleanup.policy determines the retention of the copy.
+  return std::ranges::any_of(configs, [name](const auto& config) {
+    const bool never_cleans =
+        config.name == "cleanup.policy" && catalog::trimmed(config.value.value_or("")).empty();
+    return config.config_source == kSetOnTopic &&
+           (config.name == name || (never_cleans && name.starts_with("retention.")));
+  });
+}
+
 catalog::TopicOverrides copied_settings(wire::Array<wire::DescribeConfigsResponse::Config> configs,
                                         std::set<std::string>& notes) {
   // Kafka before 3.6 lacks these keys, and the defaults of this cluster may be stricter.

@@ -13,5 +13,8 @@ namespace esc::mirror {
 // that it changes, and for each setting of the topic itself that it skips.
 [[nodiscard]] catalog::TopicOverrides copied_settings(
     wire::Array<wire::DescribeConfigsResponse::Config> configs, std::set<std::string>& notes);
+// Returns true if the source's topic has its own value for a copied setting, and does not inherit a default.
+[[nodiscard]] bool is_own_setting(wire::Array<wire::DescribeConfigsResponse::Config> configs,
+                                  std::string_view name);
 
 }  // namespace esc::mirror

@@ -29,9 +29,10 @@ bool is_own_topic(const wire::MetadataResponse::Topic& topic) {
   return topic.is_internal || name_of(topic) == broker::kAuditTopic || name_of(topic) == wire::kCanaryTopic;
 }
 
-std::size_t hash_of(const catalog::TopicOverrides& settings) {
+std::size_t hash_of(const std::vector<wire::CopyTopicsRequest::Setting>& settings) {
   std::string text;
-  for (const auto& [key, value] : settings) text.append(key).append("=").append(value).append("\n");
+  for (const auto& [key, value, is_own] : settings)
+    text.append(key).append(is_own ? "=" : ":").append(value).append("\n");
   return std::hash<std::string>()(text);
 }
 
@@ -178,15 +179,16 @@ Task<Result<bool>> TopicSync::update(const Copies& copies, std::span<const Sourc
       items[std::string(result.resource_name)].block(source_error_text(result.error_code));
       continue;
     }
-    catalog::TopicOverrides wanted = copied_settings(result.configs, notes_);
+    std::vector<wire::CopyTopicsRequest::Setting> wanted;
+    for (const auto& [key, value] : settings.emplace_back(copied_settings(result.configs, notes_)))
+      wanted.push_back({key, value, is_own_setting(result.configs, key)});
     while (notes_.size() > kNotesMax) notes_.erase(std::prev(notes_.end()));
     const auto copy = copies.find(result.resource_name);
     if (copy != copies.end() && !lacks_partitions(copy->second, *topic) &&
         (copy->second.compacts_from == 0 || copy->second.compacts_from > context_.environment.wall_ms()) &&
         accepted_[copy->second.id] == hash_of(wanted))
       continue;
-    auto& view = views.emplace_back();
-    for (const auto& [key, value] : settings.emplace_back(std::move(wanted))) view.push_back({key, value});
+    const auto& view = views.emplace_back(std::move(wanted));
     changes.push_back(
         {result.resource_name, topic->topic_id, static_cast<std::int32_t>(topic->partitions.size()), view});
     if (const auto own = reclaimed_.find(result.resource_name); own != reclaimed_.end())
@@ -204,7 +206,7 @@ Task<Result<bool>> TopicSync::update(const Copies& copies, std::span<const Sourc
       items[std::string(changes[i].name)].block("this cluster rejects the copy: " +
                                                 shown(result.error_message));
     else if (copy != copies.end() && copy->second.partitions >= changes[i].partitions)
-      accepted_[copy->second.id] = hash_of(settings[i]);
+      accepted_[copy->second.id] = hash_of(views[i]);
   }
   co_return true;
 }

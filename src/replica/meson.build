@@ -1,5 +1,6 @@
 module_sources = files(
-    'catalog_guard.cpp', 'commands.cpp', 'follower_reads.cpp', 'raft_group.cpp', 'raft_group_parts.cpp', 'raft_group_state.cpp', 'leadership.cpp', 'mirroring.cpp', 'proposals.cpp', 'recovery.cpp',
+    'catalog_guard.cpp', 'commands.cpp', 'follower_reads.cpp', 'raft_group.cpp', 'raft_group_clock.cpp',
+    'raft_group_parts.cpp', 'raft_group_state.cpp', 'leadership.cpp', 'mirroring.cpp', 'proposals.cpp', 'recovery.cpp',
     'absent_replica.cpp', 'new_replica.cpp', 'applier.cpp', 'state_machine_set.cpp', 'timekeeper.cpp', 'waiters.cpp',
     'log/checkpoint_format.cpp', 'log/checkpointer.cpp', 'log/entries_crc.cpp', 'log/file_saver.cpp', 'log/frame_ring.cpp', 'log/readable.cpp',
     'log/replicated_log.cpp', 'log/replicated_log_core.cpp', 'log/state_file.cpp', 'log/state_format.cpp', 'log/state_saver.cpp',

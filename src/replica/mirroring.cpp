@@ -12,7 +12,7 @@
 namespace esc::replica {
 namespace {
 
-// A mark keeps this many log start offsets per delay, so a deletion can take an eighth longer than the delay.
+// A mark keeps two log start offsets in each such part of the delay, so a deletion can take an eighth longer.
 constexpr std::int64_t kLogStartsPerDelay = 8;
 
 }  // namespace
@@ -31,7 +31,12 @@ std::expected<Index, Errc> Mirroring::propose_mirror_state(PartitionId id, const
     mark.unconfirmed = wanted.follows && partition->next_offset() > Offset(0);
     if (!wanted.follows && former.follows && !former.diverged && !former.unconfirmed) {
       mark.common_end = partition->next_offset();
-      mark.complete_at = group_.context.time();
+      mark.complete_at = group_.context.present();
+    }
+    if (!wanted.follows && wanted.delete_delay_ms >= 0) {
+      if (former.follows) mark.log_starts = former.log_starts;
+      mark.log_starts.push_back({Offset(0), group_.context.time()});
+      for (MirrorMark::LogStart& start : mark.log_starts) start.time += wanted.delete_delay_ms;
     }
     code = set_mark(*partition, mark);
   }
@@ -131,7 +136,7 @@ Errc Mirroring::skip(Partition& partition, MirrorMark mark, Offset until) {
 // The mark comes first, because a mark with an older epoch than the last batch would look like a divergence.
 Errc Mirroring::append_batches(Partition& partition, MirrorMark mark, const CopyChange& change) {
   mark.source_epoch = change.source_epoch;
-  if (!mark.has_copied) mark.complete_at = group_.context.time();
+  if (!mark.has_copied) mark.complete_at = group_.context.present();
   mark.has_copied = true;
   mark.lacks_tombstones = mark.lacks_tombstones || change.lacks_tombstones;
   Errc code = set_mark(partition, mark);
@@ -164,15 +169,18 @@ Errc Mirroring::follow_log_start(Partition& partition, MirrorMark mark, const Co
   std::vector<MirrorMark::LogStart>& starts = mark.log_starts;
   // A log start offset beyond the end would delete later records.
   const Offset seen = std::min(change.log_start, partition.high_watermark());
-  const bool is_new = starts.empty()
-                          ? seen > partition.log_start_offset()
-                          : seen > starts.back().offset &&
-                                now - starts.back().seen_at >= change.delete_delay_ms / kLogStartsPerDelay;
-  if (is_new) starts.push_back({seen, now});
+  // The newest offset is always recorded, because a promotion may follow.
+  if (seen > (starts.empty() ? partition.log_start_offset() : starts.back().offset)) {
+    if (starts.size() > 1 &&
+        now - starts[starts.size() - 2].time < change.delete_delay_ms / kLogStartsPerDelay)
+      starts.pop_back();
+    starts.push_back({seen, now});
+  }
   const bool is_injected = group_.context.options.replica_injected_bug == InjectedBug::delete_delay_ignored;
   const std::int64_t delay_ms = is_injected ? 0 : change.delete_delay_ms;
-  const auto waiting = std::ranges::find_if(
-      starts, [&](const MirrorMark::LogStart& each) { return now - each.seen_at < delay_ms; });
+  const auto waiting = std::ranges::find_if(starts, [&](const MirrorMark::LogStart& each) {
+    return group_.context.expiry_time() - each.time < delay_ms;
+  });
   if (waiting != starts.begin()) {
     const auto index = proposals_.set_log_start(partition.id(), std::prev(waiting)->offset);
     if (!index) return index.error();

@@ -31,6 +31,9 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
   if (const Errc code = accepting(); code != Errc::ok) return std::unexpected(code);
   if (partition.deleted()) return std::unexpected(Errc::not_found);
   if (partition.leaving()) return std::unexpected(Errc::not_leader);
+  // The local clock may be wrong. The other voters send their readings right after they connect.
+  if (partition.log_append_time() && !group_.context.clock.heard() && group_.expected_voters().size() > 1)
+    return std::unexpected(Errc::not_leader);
   auto sequenced = producer_batch(partition.id(), batch);
   if (sequenced) {
     const auto repeated = respond_to_repeated(*sequenced, writer);

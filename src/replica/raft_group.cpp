@@ -547,7 +547,11 @@ std::uint64_t RaftGroup::newest_start(NodeId node) const {
 }
 
 WallMs RaftGroup::time() const {
-  return parts_->context.time();
+  return parts_->context.expiry_time();
+}
+
+std::optional<ExpiryPause> RaftGroup::expiry_pause() const {
+  return parts_->context.clock.pause(parts_->context.env.clock.now());
 }
 
 const RaftGroupStats& RaftGroup::stats() const {

@@ -48,9 +48,14 @@ struct RaftGroupContext {
   [[nodiscard]] bool is_new_child() const {
     return lineage.born != Index(0) && options.id >= splits_finished_below;
   }
-  // Returns the time used for expiry and for Raft log entries.
+  // Returns log time, which Raft log entries carry.
   [[nodiscard]] WallMs time() const {
     return is_injected(InjectedBug::own_clock_expires) ? env.clock.wall_ms() : clock.time(env.clock.now());
+  }
+  // Returns the time by which the leader decides to delete data.
+  [[nodiscard]] WallMs expiry_time() const {
+    if (is_injected(InjectedBug::clock_step_expires)) return present();
+    return is_injected(InjectedBug::own_clock_expires) ? time() : clock.expiry_time(env.clock.now());
   }
   // Returns the time used for record timestamps.
   [[nodiscard]] WallMs present() const {

@@ -19,9 +19,12 @@ RaftGroupState::RaftGroupState(RaftGroupContext given, ReplicatedLog::Owner& own
                PartitionActivity(context.options.checkpoint_interval, context.options.defer_partitions_min),
                {.group = context.options.id,
                 .directory = context.options.data_directory,
-                .append_time =
-                    [this](WallMs stamp_ms, WallMs entry_ms) {
-                      return context.suspect_stamps.append_time(stamp_ms, entry_ms, context.level);
+                .set_times =
+                    [this](store::BatchRef& batch, WallMs entry_ms) {
+                      batch.appended_ms =
+                          context.suspect_stamps.append_time(batch.max_timestamp, entry_ms, context.level);
+                      if (!context.is_injected(InjectedBug::old_timestamps_expire))
+                        batch.written_ms = context.clock.with_downtime(entry_ms);
                     },
                 .written = [](Partition& partition) { partition.catch_up_with_log_start(); },
                 .failed = [this](const std::string& cause) { context.fail(cause); }}),

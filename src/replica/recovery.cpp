@@ -88,7 +88,7 @@ Status Recovery::start_empty(std::unique_ptr<wal::Log> wal) {
 }
 
 void Recovery::activate(Nanos now) {
-  parts_.context.clock.begin(newest_time_, now);
+  parts_.context.clock.begin({newest_time_, checkpoint_.log_ms, checkpoint_.clock_steps_ms}, now);
   parts_.log.release_through(checkpoint_.through);
   parts_.checkpointer.recovered(checkpoint_.through, now);
   open_links();

@@ -1,4 +1,4 @@
-// Identifies batches whose timestamps may come from a standalone node's wrong clock, so that retention does
+// Identifies batches whose timestamps may come from a clock that was behind, so that retention does
 // not delete them early (docs/decisions/0038).
 //
 // Threading: the Raft group's CPU core; no I/O.

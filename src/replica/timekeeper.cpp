@@ -15,6 +15,9 @@ namespace {
 
 constexpr Nanos kLookEvery = 100 * kMillisecond;
 constexpr Nanos kReportEvery = 10 * kSecond;
+// An idle replica saves its time so often that a restart is not mistaken for a long downtime.
+constexpr Nanos kSaveEvery = 600 * kSecond;
+constexpr WallMs kNotRunning = -1;
 constexpr WallMs kSetMs = 1000;  // a larger change means that the clock was set, not slewed
 
 }  // namespace
@@ -24,15 +27,20 @@ std::uint32_t Timekeeper::do_work(Nanos now) {
   next_look_ = now + kLookEvery;
   RaftGroupContext& context = group_.context;
   const WallMs wall_ms = context.env.clock.wall_ms();
-  const bool alone = context.options.peers.empty();
-  if (alone) protect_records(wall_ms, now);
+  // The cached time may precede a pause of the process, which would make a reading look like a step.
+  now = context.env.clock.exact();
+  const RaftGroupClock& clock = context.clock;
+  const auto& voters = group_.expected_voters();
   // A new Raft group compares the clocks before its bootstrap, because a node may fail right after it.
-  context.clock.read(wall_ms, now, group_.expected_voters(), context.options.node);
-  const bool plausible = context.clock.ahead_ms() == 0 && wall_ms >= RaftGroupClock::kEarliestMs;
-  settled_ = !alone || plausible || now - not_behind_at_ >= RaftGroupClock::kBelievedAfter;
-  report(context.clock.ahead_ms());
+  context.clock.read(wall_ms, now, {voters.begin(), voters.end()}, context.options.node);
+  protect_records(now);
+  report_difference(clock.ahead_ms());
+  // A member that has just started needs the state of the others soon.
+  const bool is_running = clock.report(wall_ms, now).is_running;
+  if (std::exchange(was_running_, is_running) != is_running) report_again_at_ = now;
+  if (note_changes(now)) report_again_at_ = now;
   // A new replica must not replace the node's time before it knows that of its Raft group.
-  const bool is_known = context.clock.heard() && context.clock.known_time(now) != 0;
+  const bool is_known = clock.heard() && clock.is_known();
   if (std::exchange(time_was_known_, is_known) || is_known)
     context.owner.on_clocks(context.options.id, context.clock.heard());
   const WallMs distance = wall_ms - now / kMillisecond;
@@ -45,30 +53,65 @@ std::uint32_t Timekeeper::do_work(Nanos now) {
   return notify(wall_ms);
 }
 
-// A single node stamps records by its own clock, and so do producers on its machine. If that clock is behind,
-// or is then set forward, these records are younger than their timestamps.
-void Timekeeper::protect_records(WallMs wall_ms, Nanos now) {
+// The nodes stamp records by their clocks, and producers may have the same time source. If those clocks are
+// behind, the records are younger than their timestamps.
+void Timekeeper::protect_records(Nanos now) {
   RaftGroupContext& context = group_.context;
-  const WallMs log_ms = context.clock.time(now);
-  const WallMs uptime_ms = context.env.clock.since_boot() / kMillisecond;  // includes time suspended
-  const std::optional<WallMs> boot_ms = std::exchange(boot_ms_, wall_ms - uptime_ms);
-  const WallMs step_ms = boot_ms ? wall_ms - std::max(*boot_ms + uptime_ms, log_ms) : 0;
-  const bool stepped = step_ms > RaftGroupClock::kStepMs;
-  const bool behind = wall_ms < std::max(log_ms - RaftGroupClock::kStepMs, RaftGroupClock::kEarliestMs);
-  if (!behind || !boot_ms) not_behind_at_ = now;
-  context.suspect_stamps.note(log_ms, behind || stepped);
-  if (!stepped) return;
-  for (Partition* const partition : group_.partitions.list()) {
-    if (partition->log().correct_append_times(step_ms, wall_ms)) checkpointer_.files_changed();
+  const bool is_behind = context.clock.is_behind() || context.present() < RaftGroupClock::kEarliestMs;
+  if (!is_behind || !behind_since_) behind_since_ = is_behind ? std::optional(now) : std::nullopt;
+  context.suspect_stamps.note(context.clock.time(now), is_behind);
+}
+
+bool Timekeeper::time_is_settled() const {
+  return !behind_since_ || group_.context.now - *behind_since_ >= RaftGroupClock::kBelievedAfter;
+}
+
+bool Timekeeper::note_changes(Nanos now) {
+  RaftGroupContext& context = group_.context;
+  const WallMs steps_ms = context.clock.steps_ms();
+  const WallMs step_ms = steps_ms - std::exchange(steps_ms_, steps_ms).value_or(steps_ms);
+  if (step_ms > 0) ++context.stats.clock_differences;
+  const std::optional<ExpiryPause> pause = context.clock.pause(now);
+  const bool pause_has_changed = std::exchange(was_paused_, pause.has_value()) != pause.has_value();
+  if (save_at_ == 0) save_at_ = now + kSaveEvery;
+  if (step_ms != 0 || pause_has_changed || now >= save_at_) {
+    checkpointer_.files_changed();
+    save_at_ = now + kSaveEvery;
   }
+  if (step_ms > 0 && writes_server_log())
+    context.logger.warn("clock_stepped",
+                        {{"seconds", step_ms / 1000},
+                         {"cause", "the clocks of a majority of the nodes have jumped forward"},
+                         {"effect", "new timestamps use the new time, but the jump ages no stored data"},
+                         {"fix", "check the time service (chronyc tracking, timedatectl)"}});
+  if (pause && pause_has_changed && writes_server_log())
+    context.logger.info("clock_waits",
+                        {{"seconds_ahead", pause->jump_ms / 1000},
+                         {"what",
+                          "the clock has jumped since the node last ran, so expiry ignores that time for an "
+                          "hour; if the clock is wrong, correct it before then"}});
+  return step_ms != 0 || pause_has_changed;
+}
+
+// Only Raft group 0 logs about clocks, so that a message appears once per node. The node of a moved Raft
+// group may lack Raft group 0.
+bool Timekeeper::writes_server_log() const {
+  return group_.context.options.id == RaftGroupId(0) ||
+         (peers_ != nullptr && !peers_->placement().nodes.empty());
 }
 
 std::uint32_t Timekeeper::notify(WallMs wall_ms) {
   if (peers_ == nullptr || to_report_.empty()) return 0;
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
-  writer.number(wall_ms);
-  writer.number(group_.context.clock.known_time(group_.context.now));
+  const ClockReport report = group_.context.clock.report(wall_ms, group_.context.now);
+  writer.number(report.wall_ms);
+  writer.number(report.clock.expiry_ms);
+  if (group_.context.level >= kLevelOfClockSteps) {
+    writer.number(report.clock.log_ms);
+    writer.number(report.clock.steps_ms);
+    writer.number(report.is_running ? report.pause_ms : kNotRunning);
+  }
   std::uint32_t work = 0;
   for (const NodeId peer : std::exchange(to_report_, {})) {
     if (peers_->queue_service(peer, {kMemberClock, 0}, payload)) ++work;
@@ -78,43 +121,33 @@ std::uint32_t Timekeeper::notify(WallMs wall_ms) {
 
 void Timekeeper::on_report(NodeId from, ByteView payload) {
   ByteReader reader(payload);
-  const auto time = reader.number<WallMs>();
-  const auto group_time = reader.number<WallMs>();
+  ClockReport report{.wall_ms = reader.number<WallMs>(), .clock = {.expiry_ms = reader.number<WallMs>()}};
+  report.clock.log_ms = report.clock.expiry_ms;
+  if (!reader.at_end()) {
+    report.clock.log_ms = reader.number<WallMs>();
+    report.clock.steps_ms = reader.number<WallMs>();
+    report.pause_ms = reader.number<WallMs>();
+    report.is_running = report.pause_ms != kNotRunning;
+  }
   if (!reader.at_end()) return;
-  group_.context.clock.hear(from, time, group_time, group_.context.now);
+  group_.context.clock.hear(from, report, group_.context.env.clock.exact());
   read_clocks_soon();
 }
 
-// Logs a clock difference only in Raft group 0, so that it appears once per node. The node of a moved Raft
-// group may lack Raft group 0.
-void Timekeeper::report(WallMs ahead_ms) {
+void Timekeeper::report_difference(WallMs ahead_ms) {
   RaftGroupContext& context = group_.context;
-  const bool alone = peers_ == nullptr;
-  const bool was_off = !std::exchange(began_, true) && alone && ahead_ms > 0;
   if (differs_ == (ahead_ms != 0)) return;
   differs_ = ahead_ms != 0;
-  if (differs_ && !was_off) ++context.stats.clock_differences;
-  if (context.options.id != RaftGroupId(0) && (alone || peers_->placement().nodes.empty())) return;
-  if (!differs_) {
-    context.logger.info("clock_agrees", {{"what", "this node uses its own clock again"}});
-    return;
-  }
-  if (was_off) {
-    return context.logger.info("clock_waits",
-                               {{"seconds_ahead", ahead_ms / 1000},
-                                {"what",
-                                 "the node was down, so time-based deletion is paused until a producer's "
-                                 "timestamp confirms the clock, for at most an hour"}});
-  }
+  if (differs_) ++context.stats.clock_differences;
+  if (!writes_server_log()) return;
+  if (!differs_) return context.logger.info("clock_agrees", {{"what", "this node uses its own clock again"}});
   context.logger.warn(
       "clock_differs",
       {{"seconds_ahead", ahead_ms / 1000},
-       {"cause", alone
-                     ? "this node's clock has jumped, and no producer's timestamp has confirmed the new time"
+       {"cause", context.clock.is_behind()
+                     ? "the clocks of a majority of the nodes have jumped backward"
                      : "this node's clock differs from the clocks of a majority of the nodes"},
-       {"effect",
-        "records, event ids and offsets expire by the previously agreed time; a single node accepts its new "
-        "clock after an hour"},
+       {"effect", "records, event ids and offsets expire by the previously agreed time"},
        {"fix", "check the time service (chronyc tracking, timedatectl)"}});
 }
 

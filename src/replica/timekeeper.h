@@ -28,17 +28,19 @@ class Timekeeper {
   void read_clocks_soon() { next_look_ = 0; }
   // Handles another member's clock reading.
   void on_report(NodeId from, ByteView payload);
-  // Returns true if the clock used for retention is considered reliable, which is always the case in a
-  // running cluster. On a standalone node, batches appended while the clock was wrong have an unknown append
-  // time. Expiry waits until this function returns true, and then assigns the current time to them.
-  [[nodiscard]] bool time_is_settled() const { return settled_; }
+  // Returns true if the clock used for retention is considered reliable. Batches that were appended while the
+  // clock was behind have an unknown append time. Expiry waits until this function returns true, and then
+  // assigns the current time to them.
+  [[nodiscard]] bool time_is_settled() const;
 
  private:
-  // Keeps retention on a standalone node from deleting records early when the clock is behind or is set
-  // forward.
-  void protect_records(WallMs wall_ms, Nanos now);
+  // Keeps retention from deleting records early when the clock is behind.
+  void protect_records(Nanos now);
+  // Saves and logs a step or a pause. Returns true if the other members should hear of a change.
+  bool note_changes(Nanos now);
+  [[nodiscard]] bool writes_server_log() const;
   std::uint32_t notify(WallMs wall_ms);
-  void report(WallMs ahead_ms);
+  void report_difference(WallMs ahead_ms);
 
   RaftGroupState& group_;
   Checkpointer& checkpointer_;
@@ -47,14 +49,14 @@ class Timekeeper {
   Nanos next_look_ = 0;
   Nanos report_again_at_ = 0;
   WallMs reported_ = 0;  // last reading sent, as an offset from the monotonic clock
-  bool began_ = false;   // the clock has been read since startup
   bool differs_ = false;
-  bool settled_ = false;
-  // The machine's boot time, computed as wall time minus uptime at the last reading. A change shows that the
-  // wall clock was set.
-  std::optional<WallMs> boot_ms_;
-  Nanos not_behind_at_ = 0;
-  bool time_was_known_ = false;  // at the previous comparison
+  std::optional<Nanos> behind_since_;
+  Nanos save_at_ = 0;
+  // The state of the clock at the previous reading.
+  std::optional<WallMs> steps_ms_;
+  bool time_was_known_ = false;
+  bool was_running_ = false;
+  bool was_paused_ = false;
 };
 
 }  // namespace esc::replica

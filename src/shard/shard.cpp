@@ -217,7 +217,8 @@ void Shard::stand_in_for_catalog_group(Nanos now) {
   node_links_->set_warns_of_outages(
       !catalog::is_on_all_nodes(broker_.context().cluster().catalog(), catalog::kCatalogGroup));
   if (groups_.find(catalog::kCatalogGroup) != nullptr) return;
-  if (const auto offset = broker::reported_clock(broker_)) on_clocks(catalog::kCatalogGroup, offset);
+  if (const auto offset = broker::reported_clock(broker_)) return on_clocks(catalog::kCatalogGroup, offset);
+  next_stand_in_ = now + kMillisecond;  // until then, the node stamps records by its own clock
 }
 
 // Core 0 sends the rejection if this node has no replica of the requested Raft group.

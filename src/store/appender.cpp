@@ -301,7 +301,7 @@ void Appender::publish() {
     const BatchHeader header = load_batch_header(batch.bytes.data());
     active->add(header);
     active->appended_ms = std::max(active->appended_ms, batch.appended_ms);
-    active->appended_to = true;
+    active->written_ms = std::max(active->written_ms, batch.written_ms);
     row.bytes += batch.bytes.size();
   }
   ESC_ASSERT(rolled == prepared_used_);

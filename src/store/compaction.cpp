@@ -32,15 +32,15 @@ Compaction::Range Compaction::range(const SegmentList& row, const CompactionRule
   Range range;
   for (const auto& segment : row.segments) {
     const bool dirty = segment->next > row.compacted_until;
-    const bool too_young =
-        dirty && rules.min_lag_ms > 0 && segment->max_timestamp > now_ms - rules.min_lag_ms;
+    const bool too_young = dirty && rules.min_lag_ms > 0 &&
+                           segment->newest_time(rules.clock_steps_ms) > now_ms - rules.min_lag_ms;
     if (!segment->sealed || segment->dirty || segment->syncing || too_young || segment->next > rules.until)
       break;
     ++range.segments;
     range.bytes += segment->bytes;
     if (!dirty) continue;
     range.dirty_bytes += segment->bytes;
-    const WallMs began = segment->first_timestamp;
+    const WallMs began = std::min(segment->first_timestamp, segment->newest_time(rules.clock_steps_ms));
     if (began >= 0 && (range.dirty_since < 0 || began < range.dirty_since)) range.dirty_since = began;
   }
   return range;
@@ -353,11 +353,11 @@ void Compaction::swap() {
                 .records_kept = cleaner_->records_kept(),
                 .records_removed = cleaner_->records_removed()};
   WallMs appended_ms = -1;
-  bool appended_to = false;
+  WallMs written_ms = -1;
   for (const Segment* source : sources_) {
     op_.result.bytes_before += source->bytes;
     appended_ms = std::max(appended_ms, source->appended_ms);
-    appended_to = appended_to || source->appended_to;
+    written_ms = std::max(written_ms, source->written_ms);
   }
   for (auto source = row.begin(); source != row.begin() + count; ++source)
     log_.remover.drop(std::move(*source));
@@ -365,7 +365,7 @@ void Compaction::swap() {
   for (auto& segment : outputs_) {
     segment->sealed = true;
     segment->appended_ms = appended_ms;  // the latest append time of any source
-    segment->appended_to = appended_to;
+    segment->written_ms = written_ms;
     segment->index.seal();
     segment->write_back_bytes = segment->bytes;
     op_.result.bytes_after += segment->bytes;

@@ -140,6 +140,7 @@ Status Recovery::open_segment(std::size_t at, std::uint64_t file_bytes) {
   }
   if (state.first_timestamp >= 0) segment->first_timestamp = state.first_timestamp;
   segment->appended_ms = state.appended_ms;
+  segment->written_ms = state.written_ms;
   segment->sealed = !last;
   segment->index_saved = !last && whole;
   segment->tail_unknown = last && file_bytes > state.bytes;

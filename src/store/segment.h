@@ -1,6 +1,7 @@
 // The in-memory state of one partition segment file, and the blocking functions that rebuild it at startup.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <string>
@@ -46,6 +47,7 @@ struct Segment {
   WallMs max_timestamp = -1;
   WallMs first_timestamp = -1;  // see Extent
   WallMs appended_ms = -1;      // see PartitionState::Segment
+  WallMs written_ms = -1;
   // Leader epochs are outside the batch CRC; a batch whose epoch is outside these is damaged.
   std::int32_t epoch_min = std::numeric_limits<std::int32_t>::max();
   std::int32_t epoch_max = std::numeric_limits<std::int32_t>::min();
@@ -57,7 +59,6 @@ struct Segment {
   std::uint64_t tail_end = 0;
   std::uint64_t allocated_bytes = 0;  // end of the preallocated space; UINT64_MAX if preallocation failed
   bool sealed = false;
-  bool appended_to = false;            // written, or append time corrected, since open()
   bool dirty = false;                  // written since the last sync began
   bool syncing = false;                // the running sync covers it
   bool tail_unknown = false;           // the file may have trailing bytes, which sealing truncates
@@ -78,6 +79,11 @@ struct Segment {
   }
   // Returns the descriptor with unsynced writes, which is the one that receives writeback errors.
   [[nodiscard]] CachedFile& written_file() { return file.kept ? file : direct_file; }
+  // Returns `max_timestamp` in log time. A timestamp after the append may include the steps of the clock.
+  [[nodiscard]] WallMs newest_time(WallMs clock_steps_ms) const {
+    if (written_ms < 0 || max_timestamp <= written_ms) return max_timestamp;
+    return std::max(written_ms, max_timestamp - clock_steps_ms);
+  }
   [[nodiscard]] Extent extent() const { return {base, bytes, first_timestamp}; }
   // Publishes one more batch at the end.
   void add(const BatchHeader& batch);

@@ -3,6 +3,23 @@
 #include <algorithm>
 
 namespace esc::store {
+namespace {
+
+// A record is late if it is appended more than this time after its timestamp.
+constexpr WallMs kLateMs = 3'600'000;
+
+// Returns the time from which retention measures the age of the segment's records.
+WallMs ages_from(const Segment& segment, bool is_last, const RetentionRules& rules) {
+  WallMs time = std::max(segment.newest_time(rules.clock_steps_ms), segment.appended_ms);
+  if (segment.max_timestamp < 0) time = std::max(time, segment.written_ms);
+  return is_last || segment.max_timestamp < 0 ? std::max(time, rules.since_ms) : time;
+}
+
+WallMs stays_until(const Segment& segment, const RetentionRules& rules) {
+  return segment.written_ms < 0 ? INT64_MIN : segment.written_ms + std::min(rules.ms, kLateRecordsStayMs);
+}
+
+}  // namespace
 
 Segment* SegmentList::find(Offset offset) const {
   const auto after =
@@ -27,7 +44,7 @@ void SegmentList::snapshot(PartitionState& into) const {
   into.segments.reserve(segments.size());
   for (const auto& segment : segments) {
     into.segments.push_back({segment->base, segment->bytes, segment->generation(), segment->first_timestamp,
-                             segment->appended_ms});
+                             segment->appended_ms, segment->written_ms});
   }
 }
 
@@ -38,9 +55,8 @@ Offset SegmentList::retention_point(const RetentionRules& rules) const {
     const Segment& segment = *entry;
     const bool last = entry == segments.back();
     if (last && !rules.last_too) break;
-    WallMs newest = std::max(segment.max_timestamp, segment.appended_ms);
-    if (last || segment.max_timestamp < 0) newest = std::max(newest, rules.since_ms);
-    const bool too_old = rules.ms >= 0 && newest < rules.now_ms - rules.ms;
+    const bool too_old = rules.ms >= 0 && ages_from(segment, last, rules) < rules.now_ms - rules.ms &&
+                         stays_until(segment, rules) < rules.now_ms;
     const bool too_much = rules.bytes >= 0 && left - segment.bytes >= static_cast<std::uint64_t>(rules.bytes);
     if (!too_old && !too_much) break;
     left -= segment.bytes;
@@ -49,16 +65,26 @@ Offset SegmentList::retention_point(const RetentionRules& rules) const {
   return point;
 }
 
-bool SegmentList::correct_append_times(WallMs step_ms, WallMs now_ms) {
+std::optional<WallMs> SegmentList::late_records_expire_at(const RetentionRules& rules) const {
+  if (rules.ms < 0) return std::nullopt;
+  for (const auto& segment : segments) {
+    const WallMs from = ages_from(*segment, segment == segments.back(), rules);
+    if (from >= rules.now_ms + kLateRecordsStayMs - rules.ms) break;
+    const WallMs until = stays_until(*segment, rules);
+    const bool is_late =
+        segment->max_timestamp >= 0 && segment->max_timestamp < segment->written_ms - kLateMs;
+    if (is_late && segment->next > log_start && from <= until - rules.ms) return until;
+  }
+  return std::nullopt;
+}
+
+bool SegmentList::correct_append_times(WallMs now_ms) {
   bool changed = false;
   for (const auto& segment : segments) {
-    WallMs time = segment->appended_ms;
-    if (step_ms > 0 && segment->appended_to)
-      time = std::min(std::max(time, segment->max_timestamp), now_ms - step_ms) + step_ms;
-    time = std::min(time, now_ms);
-    if (time == segment->appended_ms) continue;
-    segment->appended_ms = time;
-    segment->appended_to = changed = true;  // `now_ms` may be wrong too
+    for (WallMs* const time : {&segment->appended_ms, &segment->written_ms}) {
+      changed = changed || *time > now_ms;
+      *time = std::min(*time, now_ms);
+    }
   }
   return changed;
 }

@@ -24,7 +24,8 @@ struct SegmentList {
   [[nodiscard]] WallMs max_timestamp() const;
   void snapshot(PartitionState& into) const;
   [[nodiscard]] Offset retention_point(const RetentionRules& rules) const;
-  bool correct_append_times(WallMs step_ms, WallMs now_ms);
+  [[nodiscard]] std::optional<WallMs> late_records_expire_at(const RetentionRules& rules) const;
+  bool correct_append_times(WallMs now_ms);
 };
 
 }  // namespace esc::store

@@ -43,9 +43,10 @@ class SegmentedLog final : public PartitionLog {
   [[nodiscard]] Offset retention_point(const RetentionRules& rules) const override {
     return parts_.row.retention_point(rules);
   }
-  bool correct_append_times(WallMs step_ms, WallMs now_ms) override {
-    return parts_.row.correct_append_times(step_ms, now_ms);
+  [[nodiscard]] std::optional<WallMs> late_records_expire_at(const RetentionRules& rules) const override {
+    return parts_.row.late_records_expire_at(rules);
   }
+  bool correct_append_times(WallMs now_ms) override { return parts_.row.correct_append_times(now_ms); }
   void set_log_start(Offset offset) override;
   void skip_to(Offset offset) override;
   void start_over(Offset offset) override;

@@ -21,7 +21,7 @@ AlterNodesRequest adding(std::int32_t id, std::string_view peer = "10.0.0.9", st
           .rack = "r1"};
 }
 AlterNodesRequest removing(std::int32_t id) {
-  return {.action = AlterNodesRequest::kRemove, .node_id = id};
+  return {.action = AlterNodesRequest::kRemove, .node_id = id, .reduces_replicas = true};
 }
 
 struct Nodes : testing::Test {

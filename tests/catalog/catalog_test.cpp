@@ -518,7 +518,9 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
        CatalogBytes()(1, 27)(8, 9).id(1)(4, 0)},
       {command::Fenced<command::SetSettings>{Fence(9), {{4, ""}, {}}},
        CatalogBytes()(1, 28)(8, 9)(1, 4)("")(4, 0)},
-      {command::ForgetTopics{{topic_id(1)}}, CatalogBytes()(1, 29)(4, 1).id(1)}};
+      {command::ForgetTopics{{topic_id(1)}}, CatalogBytes()(1, 29)(4, 1).id(1)},
+      {command::PromoteWithHold{{"m", {{"t"}, {"g"}, 9, true}}},
+       CatalogBytes()(1, 30)("m")(4, 1)("t")(4, 1)("g")(8, 9)(1, 1)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   check_formats(commands);
 }

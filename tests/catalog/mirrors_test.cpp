@@ -121,7 +121,8 @@ TEST_F(Mirrors, only_a_started_mirror_copies_and_keeps_its_name) {
 TEST_F(Mirrors, only_the_mirror_changes_a_following_topic) {
   start();
   ASSERT_EQ(copy("t", 2, {{"retention.ms", "604800000"}, {"max.message.bytes", "2000000000"}}), Code::none);
-  EXPECT_EQ(topic("t").overrides, (Settings{{"max.message.bytes", "2000000000"}}));
+  EXPECT_EQ(topic("t").overrides,
+            (Settings{{"retention.ms", "604800000"}, {"max.message.bytes", "2000000000"}}));
   EXPECT_EQ(submit(DeleteTopic{.topic = "t"}), Code::policy_violation);
   EXPECT_EQ(submit(AddPartitions{"t", 3}), Code::policy_violation);
   EXPECT_EQ(submit(ConfigureTopic{.topic = "t"}), Code::policy_violation);
@@ -209,6 +210,26 @@ TEST_F(Mirrors, compaction_that_the_source_turns_on_waits_for_the_delay_or_the_p
   ASSERT_EQ(copy("kept", 2, compact), Code::none);
   for (const char* const name : {"kept", "undone", "promoted"})
     EXPECT_EQ(topic(name).source.compacts_from, 0) << name;
+}
+
+TEST_F(Mirrors, the_delete_delay_outlasts_the_promotion_and_the_mirror_and_keep_can_follow) {
+  start();
+  for (const char* const name : {"plain", "compacted"}) ASSERT_EQ(copy(name), Code::none);
+  ASSERT_EQ(copy("compacted", 2, {{"cleanup.policy", "compact"}}), Code::none);
+  const auto promote_now = [this](Promotion promotion) {
+    return submit(
+        ChangeMirror{.action = Action::promote, .mirror = {.name = "m"}, .promotion = std::move(promotion)},
+        kLevelOfPromotionHolds);
+  };
+  ASSERT_EQ(promote_now({.topics = {"*"}, .gap = 5}), Code::none);
+  const Index since = topic("plain").source.since;
+  ASSERT_EQ(promote_now({.topics = {"plain"}, .gap = 7, .keep = true}), Code::none);
+  ASSERT_EQ(change(Action::remove), Code::none);
+  reload();
+  EXPECT_EQ(topic("compacted").source.hold, (PromotionHold{.delay_ms = 100, .of_compaction = true}));
+  EXPECT_EQ(topic("plain").source.hold, (PromotionHold{.delay_ms = 100, .keeps_deleted = true}));
+  EXPECT_EQ(resolve({}, topic("plain").overrides).retention_ms, -1);
+  EXPECT_EQ(topic("plain").source.since, since) << "the partitions skip no further offsets";
 }
 
 TEST_F(Mirrors, an_alteration_keeps_what_it_does_not_name_and_cannot_undo_a_promotion) {

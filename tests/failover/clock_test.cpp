@@ -22,14 +22,22 @@ class FailoverOfClocks : public ClusterTest {
     ASSERT_EQ(client().await(client().create_topic(leader(), kExpiring.topic, 1, configs)).outcome, kSuccess);
     produce_bytes(80 * kKiB, kExpiring);
   }
-  // A jump of the clock ages only the records of an earlier process.
-  void start_single_node_with_earlier_records() {
+  void start_single_node_with_earlier_records(WallMs jump_ms) {
     start_with_records(1, "CreateTime");
     Host& node = leader();
     node.terminate();
     await_exit(node);
+    node.shift_wall(jump_ms);
     node.boot();
     await_healthy();
+    client().disconnect(node.number());
+  }
+  // Pauses the node, which saves the test 70,000 idle iterations per hour.
+  void idle_for(Nanos time) {
+    Host& node = leader();
+    node.pause(true);
+    cluster().run_for(time);
+    node.pause(false);
     client().disconnect(node.number());
   }
   bool first_record_exists() {
@@ -41,7 +49,6 @@ class FailoverOfClocks : public ClusterTest {
   WallMs true_time() { return sim::HostClock().wall_start_ms + cluster().now() / kMillisecond; }
 };
 
-// The nodes believe a jump of a majority of their clocks after 30 seconds.
 TEST_F(FailoverOfClocks, the_clock_of_one_node_deletes_and_stamps_nothing) {
   start_with_records(3, "LogAppendTime");
   leader().shift_wall(kMonthMs);
@@ -54,7 +61,8 @@ TEST_F(FailoverOfClocks, the_clock_of_one_node_deletes_and_stamps_nothing) {
   EXPECT_EQ(cluster().count_log(leader(), "clock_differs"), 1u);
   follower(0).shift_wall(kMonthMs);
   cluster().run_for(33 * kSecond);
-  EXPECT_FALSE(first_record_exists()) << "the clocks of a majority decide";
+  EXPECT_TRUE(first_record_exists()) << "a step of a majority ages no record either";
+  EXPECT_EQ(cluster().count_log(leader(), "clock_stepped"), 1u);
 }
 
 TEST_F(FailoverOfClocks, the_clock_of_one_node_rejects_no_record) {
@@ -66,41 +74,27 @@ TEST_F(FailoverOfClocks, the_clock_of_one_node_rejects_no_record) {
             "INVALID_TIMESTAMP");
 }
 
-TEST_F(FailoverOfClocks, a_single_node_deletes_nothing_by_age_until_a_producer_confirms_the_time) {
-  start_single_node_with_earlier_records();
-  leader().shift_wall(kMonthMs);
-  cluster().run_for(40 * kSecond);
-  EXPECT_EQ(client().await(client().produce(leader(), kExpiring)).outcome, kSuccess);
-  cluster().run_for(2 * kSecond);
-  EXPECT_TRUE(first_record_exists());
-  EXPECT_EQ(client().await(client().produce(leader(), kExpiring, 100, true_time() + kMonthMs)).outcome,
-            kSuccess);
-  cluster().run_for(2 * kSecond);
-  EXPECT_FALSE(first_record_exists());
-}
-
-TEST_F(FailoverOfClocks, a_single_node_keeps_what_it_wrote_before_its_clock_was_corrected) {
-  start_with_records(1, "CreateTime");
+TEST_F(FailoverOfClocks, a_step_of_a_single_nodes_clock_deletes_nothing_whatever_producers_send) {
+  start_single_node_with_earlier_records(60'000);
   leader().shift_wall(kMonthMs);
   cluster().run_for(kSecond);
+  EXPECT_EQ(
+      client().await(client().produce(leader(), kExpiring, 100, true_time() + kMonthMs + 60'000)).outcome,
+      kSuccess);
+  idle_for(2 * 3600 * kSecond);
+  cluster().run_for(3 * kSecond);
+  EXPECT_TRUE(first_record_exists());
+}
+
+TEST_F(FailoverOfClocks, a_jump_across_a_restart_pauses_expiry_for_an_hour) {
+  start_single_node_with_earlier_records(kMonthMs);
   EXPECT_EQ(client().await(client().produce(leader(), kExpiring, 100, true_time() + kMonthMs)).outcome,
             kSuccess);
+  EXPECT_EQ(cluster().count_log(leader(), "clock_waits"), 1u);
+  idle_for(3590 * kSecond);
   cluster().run_for(5 * kSecond);
   EXPECT_TRUE(first_record_exists());
-}
-
-TEST_F(FailoverOfClocks, a_single_node_believes_its_clock_after_an_hour) {
-  start_single_node_with_earlier_records();
-  leader().shift_wall(kMonthMs);
-  cluster().run_for(kSecond);
-  // The node is paused for most of the hour, which saves the test 70,000 idle iterations.
-  leader().pause(true);
-  cluster().run_for(3590 * kSecond);
-  leader().pause(false);
-  client().disconnect(leader().number());
   cluster().run_for(8 * kSecond);
-  EXPECT_TRUE(first_record_exists());
-  cluster().run_for(3 * kSecond);
   EXPECT_FALSE(first_record_exists());
 }
 

@@ -210,6 +210,7 @@ Request KafkaClient::elect_leader(const Host& node, TopicPartition partition, st
 Request KafkaClient::remove_node(const Host& controller, const Host& removed) {
   wire::AlterNodesRequest message;
   message.action = wire::AlterNodesRequest::kRemove;
+  message.reduces_replicas = true;
   message.node_id = static_cast<std::int32_t>(removed.number());
   return send<wire::AlterNodesResponse>(controller, message, 0,
                                         [](const auto& reply, Response&) { return reply.error_code; });

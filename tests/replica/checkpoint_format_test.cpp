@@ -99,7 +99,7 @@ TEST(CheckpointFormat, at_level_4_the_partitions_come_from_state_records) {
               [&](std::vector<std::byte>& out) { encode_partition_value(partition, out); });
   for (const auto& segment : partition.state.segments) {
     records.put(StateTable::segments, state_key(partition.identity.id, segment.base_offset.value()),
-                [&](std::vector<std::byte>& out) { encode_segment_value(segment, out); });
+                [&](std::vector<std::byte>& out) { encode_segment_value(segment, checkpoint.level, out); });
   }
   checkpoint.level = kLevelOfStateRecords;
   checkpoint.state = {.through = Index(1'000'000), .tail = records.bytes()};

@@ -47,7 +47,8 @@ class HeldLog final : public store::PartitionLog {
   const store::RollRules& rolling() const override { return rules_; }
   void begin_segment(Offset) override {}
   Offset retention_point(const store::RetentionRules&) const override { return Offset(0); }
-  bool correct_append_times(WallMs, WallMs) override { return false; }
+  std::optional<WallMs> late_records_expire_at(const store::RetentionRules&) const override { return {}; }
+  bool correct_append_times(WallMs) override { return false; }
   void set_log_start(Offset) override {}
   void skip_to(Offset) override {}
   void start_over(Offset) override {}

@@ -165,6 +165,28 @@ TEST_F(MirroredPartition, each_log_start_offset_waits_for_its_own_delay) {
   EXPECT_EQ(log_start_after(99, kDelayMs), Offset(10)) << "the end of the copy when the offset was seen";
 }
 
+TEST_F(MirroredPartition, a_promotion_keeps_each_deletion_until_it_is_due_and_retention_waits) {
+  constexpr std::int64_t kDelayMs = 16'000;
+  ASSERT_EQ(copy(0, -1, 3, 10), Errc::ok);
+  settle();
+  EXPECT_EQ(log_start_after(2, kDelayMs), Offset(0));
+  world.run_for(4 * kSecond);
+  for (const std::int64_t start : {3, 4, 5}) EXPECT_EQ(log_start_after(start, kDelayMs), Offset(0));
+  world.run_for(4 * kSecond);
+  ASSERT_TRUE(group().propose_mirror_state(kLogged, {Index(20), false, 0, kDelayMs}).has_value());
+  const auto start_after = [&](Nanos time) {
+    partition().set_retention({.bytes = 0, .completes_deletions = true});
+    world.run_for(time);
+    return partition().log_start_offset();
+  };
+  EXPECT_EQ(start_after(6 * kSecond), Offset(0));
+  ASSERT_TRUE(partition().due_deletion());
+  EXPECT_TRUE(partition().due_deletion()->is_after_promotion);
+  EXPECT_EQ(start_after(3 * kSecond), Offset(2));
+  EXPECT_EQ(start_after(4 * kSecond), Offset(5)) << "the last offset came soon after the previous one";
+  EXPECT_EQ(start_after(4 * kSecond), Offset(10));
+}
+
 TEST_F(MirroredPartition, a_reclaimed_partition_continues_after_the_comparison_of_the_ends) {
   ASSERT_NO_FATAL_FAILURE(reclaim());
   EXPECT_EQ(copy(2, -1, 1), Errc::out_of_order);

@@ -19,112 +19,225 @@ constexpr std::array kThree = {NodeId(1), NodeId(2), NodeId(3)};
 
 TEST(RaftGroupClock, goes_by_what_a_majority_has_reached) {
   RaftGroupClock clock;
-  clock.hear(NodeId(2), kNow + 100, 0, 0);
+  clock.hear(NodeId(2), {kNow + 100}, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.time(0), kNow) << "as long as it is near, this node's own clock is good enough";
   clock.read(kNow + 8 * kDay, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.time(0), kNow + 100);
   EXPECT_GT(clock.ahead_ms(), 7 * kDay);
-  clock.hear(NodeId(3), kNow + kDay, 0, kMinute);
-  clock.read(kNow + kDay + 60'000, 2 * kMinute, kThree, NodeId(1));
-  EXPECT_EQ(clock.time(2 * kMinute), kNow + 120'100)
-      << "one of them may have gone since, with a clock that was wrong";
-  clock.read(kNow + kDay + 90'000, 2 * kMinute + 30 * kSecond, kThree, NodeId(1));
-  EXPECT_EQ(clock.time(2 * kMinute), kNow + kDay + 60'000) << "two of three have it";
-  EXPECT_EQ(clock.ahead_ms(), 0);
+}
+
+// Three clocks that exchange their reports before each reading.
+struct ThreeClocks {
+  // The monotonic time advances to `at`, and all wall clocks are wrong by `error_ms`.
+  void read(Nanos at, WallMs error_ms, std::size_t nodes = 3) {
+    now = at;
+    const WallMs wall_ms = kNow + error_ms + now / kMillisecond;
+    for (int round = 0; round < 2; ++round) {
+      for (std::size_t to = 0; to < nodes; ++to) {
+        for (std::size_t from = 0; from < nodes; ++from) {
+          if (from != to) clocks[to].hear(kThree[from], clocks[from].report(wall_ms, now), now);
+        }
+        clocks[to].read(wall_ms, now, kThree, kThree[to]);
+      }
+    }
+  }
+  void restart(std::size_t node) {
+    const SavedClock saved = clocks[node].save(now);
+    (clocks[node] = {}).begin(saved, now);
+  }
+  void restart_all() {
+    for (std::size_t node = 0; node < clocks.size(); ++node) restart(node);
+  }
+  // Returns how far each node's expiry time is ahead of the true time.
+  [[nodiscard]] std::array<WallMs, 3> errors() const {
+    std::array<WallMs, 3> all{};
+    std::ranges::transform(clocks, all.begin(), [this](const RaftGroupClock& clock) {
+      return clock.expiry_time(now) - kNow - now / kMillisecond;
+    });
+    return all;
+  }
+
+  std::array<RaftGroupClock, 3> clocks;
+  Nanos now = 0;
+};
+constexpr std::array<WallMs, 3> kRight{};
+
+TEST(RaftGroupClock, a_step_of_all_clocks_ages_nothing_even_after_restarts) {
+  ThreeClocks three;
+  three.read(0, 0);
+  for (int hour = 1; hour < 50; ++hour) {
+    if (hour % 5 == 0) three.restart(static_cast<std::size_t>(hour % 3));
+    if (hour % 7 == 0) three.restart_all();
+    three.read(hour * 60 * kMinute, 30 * kDay);
+    // A restarted clock resumes from the time at which it was saved, an hour earlier.
+    ASSERT_EQ(three.errors(), kRight) << hour;
+    ASSERT_FALSE(three.clocks[0].pause(three.now)) << hour;
+  }
+  EXPECT_EQ(three.clocks[0].steps_ms(), 30 * kDay);
+  three.read(three.now, 0);
+  EXPECT_EQ(three.errors(), kRight);
+  EXPECT_EQ(three.clocks[0].steps_ms(), 0);
+}
+
+TEST(RaftGroupClock, a_node_that_missed_a_step_learns_it_from_the_others) {
+  for (const bool others_restart : {false, true}) {
+    ThreeClocks three;
+    three.read(0, 0);
+    three.restart(2);
+    for (RaftGroupClock& clock : three.clocks) clock.forget(NodeId(3));
+    three.read(kMinute, 30 * kDay, 2);
+    if (others_restart) three.restart_all();
+    three.read(2 * kMinute, 30 * kDay);
+    three.read(200 * kMinute, 30 * kDay);
+    EXPECT_EQ(three.errors(), kRight) << others_restart;
+  }
+}
+
+TEST(RaftGroupClock, two_restarted_nodes_take_back_a_downtime_when_the_third_saw_a_step) {
+  ThreeClocks three;
+  three.read(0, 0);
+  three.restart(0);
+  three.restart(1);
+  three.read(kMinute, 30 * kDay, 2);
+  ASSERT_TRUE(three.clocks[0].pause(three.now));
+  three.read(2 * kMinute, 30 * kDay);
+  three.read(200 * kMinute, 30 * kDay);
+  EXPECT_EQ(three.errors(), kRight);
+}
+
+TEST(RaftGroupClock, a_jump_across_a_restart_pauses_expiry_for_an_hour_after_each_start) {
+  ThreeClocks three;
+  three.read(0, 0);
+  for (const Nanos start : {Nanos{0}, 59 * kMinute}) {
+    three.restart_all();
+    three.read(start, 30 * kDay);
+    three.read(start + 59 * kMinute, 30 * kDay);
+    EXPECT_EQ(three.errors(), kRight);
+    EXPECT_EQ(three.clocks[1].time(three.now), kNow + 30 * kDay + three.now / kMillisecond);
+    ASSERT_TRUE(three.clocks[1].pause(three.now));
+    EXPECT_EQ(three.clocks[1].pause(three.now)->jump_ms, 30 * kDay);
+    EXPECT_EQ(three.clocks[1].pause(three.now)->remaining_ms, 60'000);
+  }
+  ThreeClocks corrected = three;
+  corrected.read(three.now, 0);
+  EXPECT_FALSE(corrected.clocks[1].pause(three.now));
+  corrected.read(three.now + 5 * kMinute, 0);
+  EXPECT_EQ(corrected.errors(), kRight);
+  three.read(three.now + kMinute, 30 * kDay);
+  EXPECT_EQ(three.errors(), (std::array{30 * kDay, 30 * kDay, 30 * kDay}));
+}
+
+TEST(RaftGroupClock, two_clocks_that_keep_differing_after_a_restart_follow_no_step_either) {
+  RaftGroupClock clock;
+  clock.begin({kNow, kNow - 1000}, 0);
+  for (const int minute : {0, 1, 2, 200}) {
+    const WallMs time = kNow + 60'000 * (minute + 1) + (minute > 1 ? 30 * kDay : 0);
+    clock.hear(NodeId(2), {time + kHourMs}, minute * kMinute);
+    clock.read(time, minute * kMinute, kThree, NodeId(1));
+  }
+  EXPECT_EQ(clock.expiry_time(0), kNow + 60'000);
+}
+
+TEST(RaftGroupClock, a_suspended_node_catches_up_with_the_log_time_of_the_others) {
+  RaftGroupClock clock;
+  for (const WallMs suspended_ms : {WallMs{0}, kDay}) {
+    const WallMs time = kNow + suspended_ms;
+    for (const NodeId node : {NodeId(2), NodeId(3)}) clock.hear(node, {time, {time, time}, true}, 0);
+    clock.read(time, 0, kThree, NodeId(1));
+    EXPECT_EQ(clock.time(0), time);
+  }
 }
 
 TEST(RaftGroupClock, goes_back_when_a_majority_has_been_back_for_an_hour) {
   RaftGroupClock clock;
-  for (const NodeId node : kThree) clock.hear(node, kNow + kDay, 0, 0);
+  for (const NodeId node : kThree) clock.hear(node, {kNow + kDay}, 0);
   clock.read(kNow + kDay, 0, kThree, NodeId(1));
-  for (const NodeId node : kThree) clock.hear(node, kNow, 0, 0);
+  for (const NodeId node : kThree) clock.hear(node, {kNow}, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.time(0), kNow + kDay);
   clock.read(kNow + 59 * 60'000, 59 * kMinute, kThree, NodeId(1));
   EXPECT_EQ(clock.time(59 * kMinute), kNow + kDay + 59 * 60'000);
   clock.read(kNow + kHourMs, 60 * kMinute, kThree, NodeId(1));
   EXPECT_EQ(clock.time(60 * kMinute), kNow + kHourMs);
-  for (const NodeId node : kThree) clock.hear(node, 0, 0, 60 * kMinute);
+  for (const NodeId node : kThree) clock.hear(node, {0}, 60 * kMinute);
   for (int hour = 1; hour < 5; ++hour) clock.read(0, hour * 60 * kMinute, kThree, NodeId(1));
   EXPECT_EQ(clock.time(60 * kMinute), kNow + kHourMs) << "nobody has been in 1970 since";
 }
 
-TEST(RaftGroupClock, alone_believes_a_jump_that_a_producer_confirms_or_that_lasts_for_an_hour) {
+TEST(RaftGroupClock, alone_adds_the_downtime_that_a_producer_confirms_but_no_later_step) {
   RaftGroupClock clock;
-  clock.read(kNow, 0, kAlone, NodeId(1));
-  EXPECT_EQ(clock.time(0), kNow) << "there is nothing else to go by";
-  clock.read(kNow + kHourMs, kMinute, kAlone, NodeId(1));
-  EXPECT_EQ(clock.time(kMinute), kNow + 60'000);
-  clock.confirm(-1, kMinute);
-  clock.confirm(kNow + 100 * kDay, kMinute);
-  EXPECT_TRUE(clock.doubts()) << "that producer's clock is elsewhere, too";
-  clock.confirm(kNow + kHourMs - 1000, kMinute);
-  EXPECT_EQ(clock.time(kMinute), kNow + kHourMs);
-  clock.read(kNow + 2 * kDay, 2 * kMinute, kAlone, NodeId(1));
-  clock.read(kNow + 2 * kDay + 59 * 60'000, 61 * kMinute, kAlone, NodeId(1));
-  EXPECT_TRUE(clock.doubts());
-  clock.read(kNow + 2 * kDay + kHourMs, 62 * kMinute, kAlone, NodeId(1));
-  EXPECT_EQ(clock.time(62 * kMinute), kNow + 2 * kDay + kHourMs);
+  clock.begin({kNow}, 0);
+  clock.read(kNow + 60'000, 0, kAlone, NodeId(1));
+  clock.read(kNow + 60'000 + 30 * kDay, 0, kAlone, NodeId(1));
+  clock.confirm(-1, 0);
+  clock.confirm(kNow + 100 * kDay, 0);
+  EXPECT_EQ(clock.time(0), kNow) << "that producer's clock is elsewhere";
+  RaftGroupClock unconfirmed = clock;
+  clock.confirm(kNow + 59'000 + 30 * kDay, 0);
+  EXPECT_EQ(clock.expiry_time(0), kNow + 60'000);
+  EXPECT_EQ(clock.with_downtime(kNow), kNow + 60'000) << "a batch that was appended before the confirmation";
+  EXPECT_EQ(clock.with_downtime(kNow + 60'000), kNow + 60'000);
+  unconfirmed.read(kNow + 60'000 + 30 * kDay + kHourMs, 60 * kMinute, kAlone, NodeId(1));
+  EXPECT_EQ(unconfirmed.time(0), kNow + 60'000);
 }
 
 TEST(RaftGroupClock, a_node_that_has_heard_of_nobody_yet_is_not_sure) {
   RaftGroupClock clock;
   clock.read(kNow + 9 * kDay, 0, std::array<NodeId, 0>(), NodeId(1));  // a blank disk knows no voters
   clock.read(kNow + 9 * kDay, 0, kThree, NodeId(1));
-  EXPECT_EQ(clock.known_time(0), 0) << "the next start would take it for the log's";
-  clock.hear(NodeId(2), kNow, 0, 0);
-  EXPECT_EQ(clock.known_time(0), 0) << "two clocks that differ are no majority";
-  clock.hear(NodeId(3), kNow, 0, 0);
+  EXPECT_EQ(clock.save(0).log_ms, 0) << "the next start would take it for the log's";
+  clock.hear(NodeId(2), {kNow}, 0);
+  EXPECT_EQ(clock.save(0).log_ms, 0) << "two clocks that differ are no majority";
+  clock.hear(NodeId(3), {kNow}, 0);
   clock.read(kNow + 9 * kDay, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.time(0), kNow);
-  EXPECT_EQ(clock.known_time(0), kNow);
+  EXPECT_EQ(clock.save(0).log_ms, kNow);
 }
 
 TEST(RaftGroupClock, who_knows_no_time_goes_by_that_of_a_member_that_does) {
   RaftGroupClock clock;
   clock.read(kNow + kDay, 0, kThree, NodeId(1));
-  clock.hear(NodeId(2), kNow - 600 * kDay, kNow, 0);  // its own clock is wrong, too
+  clock.hear(NodeId(2), {kNow - 600 * kDay, {kNow}}, 0);  // its own clock is wrong, too
   clock.read(kNow + kDay, 0, kThree, NodeId(1));
-  EXPECT_EQ(clock.known_time(0), kNow);
-  clock.hear(NodeId(2), kNow, kNow + 5 * kDay, 0);
+  EXPECT_EQ(clock.save(0).log_ms, kNow);
+  clock.hear(NodeId(2), {kNow, {kNow + 5 * kDay}}, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
-  EXPECT_EQ(clock.known_time(0), kNow) << "who knows it does not ask";
+  EXPECT_EQ(clock.save(0).log_ms, kNow) << "who knows it does not ask";
 }
 
 TEST(RaftGroupClock, stays_where_it_is_while_two_of_three_clocks_differ_and_nobody_hears_the_third) {
   RaftGroupClock clock;
-  for (const NodeId node : kThree) clock.hear(node, kNow, 0, 0);
+  for (const NodeId node : kThree) clock.hear(node, {kNow}, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
   clock.forget(NodeId(3));
   for (const WallMs wrong : {-600 * kDay, 600 * kDay}) {
-    clock.hear(NodeId(2), kNow + wrong, 0, 0);
+    clock.hear(NodeId(2), {kNow + wrong}, 0);
     for (int hour = 0; hour < 5; ++hour)
       clock.read(kNow + hour * kHourMs, hour * 60 * kMinute, kThree, NodeId(1));
     EXPECT_EQ(clock.time(0), kNow);
   }
 }
 
-TEST(RaftGroupClock, who_is_cut_off_believes_a_jump_only_with_a_producer) {
+TEST(RaftGroupClock, a_node_that_is_cut_off_follows_no_step) {
   RaftGroupClock clock;
-  for (const NodeId node : kThree) clock.hear(node, kNow, 0, 0);
+  for (const NodeId node : kThree) clock.hear(node, {kNow}, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
   clock.forget(NodeId(2));
   clock.forget(NodeId(3));
   for (int hour = 0; hour < 5; ++hour)
     clock.read(kNow + 8 * kDay + hour * kHourMs, hour * 60 * kMinute, kThree, NodeId(1));
+  clock.confirm(kNow + 8 * kDay, 0);
   EXPECT_EQ(clock.time(0), kNow);
-  clock.confirm(kNow + 8 * kDay, 0);  // of a leader whose followers are too old to tell
-  EXPECT_EQ(clock.time(0), kNow + 8 * kDay);
 }
 
 // What is remembered by the old time in the first moments would be forgotten when the new one is believed.
 TEST(RaftGroupClock, believes_the_first_majority_after_a_start_at_once) {
   RaftGroupClock clock;
-  clock.begin(kNow - kDay, 0);
+  clock.begin({kNow - kDay}, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.time(0), kNow - kDay);
-  clock.hear(NodeId(2), kNow - 1000, kNow - kDay, 0);
+  clock.hear(NodeId(2), {kNow - 1000, {kNow - kDay}}, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.time(0), kNow);
 }
@@ -133,15 +246,15 @@ TEST(RaftGroupClock, what_is_heard_now_is_the_median_at_once) {
   RaftGroupClock clock;
   clock.read(kNow, 0, kAlone, NodeId(1));
   EXPECT_FALSE(clock.heard().has_value()) << "there is only this one";
-  clock.hear(NodeId(2), kNow - 20, 0, 0);
-  clock.hear(NodeId(3), kNow + kHourMs, 0, 0);
+  clock.hear(NodeId(2), {kNow - 20}, 0);
+  clock.hear(NodeId(3), {kNow + kHourMs}, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.heard(), kNow) << "as long as it is near, this node's own clock is good enough";
   clock.read(kNow - 30 * kDay, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.heard(), kNow - 20);
   clock.read(kNow - 30 * kDay, 0, kAlone, NodeId(1));
   EXPECT_EQ(clock.heard(), kNow - 20) << "who has no vote has a clock";
-  for (const NodeId node : {NodeId(2), NodeId(3)}) clock.hear(node, kNow + kDay, 0, 0);
+  for (const NodeId node : {NodeId(2), NodeId(3)}) clock.hear(node, {kNow + kDay}, 0);
   clock.read(kNow, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.heard(), kNow + kDay) << "nobody waits when two of three clocks were set";
   EXPECT_EQ(clock.time(0), kNow - 20) << "but what is forgotten waits";
@@ -150,12 +263,12 @@ TEST(RaftGroupClock, what_is_heard_now_is_the_median_at_once) {
 TEST(RaftGroupClock, of_two_clocks_that_are_heard_the_one_is_right_that_goes_on_from_where_the_time_was) {
   for (const WallMs wrong : {-30 * kDay, -2 * kHourMs, 2 * kHourMs, 600 * kDay}) {
     RaftGroupClock clock;
-    for (const NodeId node : kThree) clock.hear(node, kNow, 0, 0);
+    for (const NodeId node : kThree) clock.hear(node, {kNow}, 0);
     clock.read(kNow, 0, kThree, NodeId(1));
     clock.forget(NodeId(3));
     clock.read(kNow + wrong, 0, kThree, NodeId(1));
     EXPECT_EQ(clock.heard(), kNow) << "its own is wrong: " << wrong;
-    clock.hear(NodeId(2), kNow + wrong, 0, 0);
+    clock.hear(NodeId(2), {kNow + wrong}, 0);
     clock.read(kNow, 0, kThree, NodeId(1));
     EXPECT_EQ(clock.heard(), kNow) << "the other one is: " << wrong;
     clock.forget(NodeId(2));
@@ -163,8 +276,8 @@ TEST(RaftGroupClock, of_two_clocks_that_are_heard_the_one_is_right_that_goes_on_
     EXPECT_EQ(clock.heard(), kNow) << "its links may come back at once";
 
     RaftGroupClock later;
-    later.begin(kNow - 60'000, 0);
-    later.hear(NodeId(2), kNow, 0, 0);
+    later.begin({kNow - 60'000}, 0);
+    later.hear(NodeId(2), {kNow}, 0);
     later.read(kNow + wrong, 0, kThree, NodeId(1));
     EXPECT_EQ(later.heard(), kNow) << "the log says where the time was";
   }
@@ -174,18 +287,18 @@ TEST(RaftGroupClock, a_blank_disk_with_a_wrong_clock_takes_the_first_word_for_ri
   RaftGroupClock clock;
   clock.read(kNow + 9 * kDay, 0, std::array<NodeId, 0>(), NodeId(1));
   EXPECT_FALSE(clock.heard()) << "its own is no other one's";
-  clock.hear(NodeId(2), kNow, kNow, 0);
+  clock.hear(NodeId(2), {kNow, {kNow}}, 0);
   clock.read(kNow + 9 * kDay, 0, kThree, NodeId(1));
   EXPECT_EQ(clock.heard(), kNow);
 }
 
 TEST(RaftGroupClock, after_a_start_goes_by_the_newest_entry_of_the_log) {
   RaftGroupClock clock;
-  clock.begin(kNow, 0);
+  clock.begin({kNow}, 0);
   clock.read(kNow + 9000, 0, kAlone, NodeId(1));
   EXPECT_EQ(clock.time(0), kNow + 9000);
   RaftGroupClock late;
-  late.begin(kNow, 0);
+  late.begin({kNow}, 0);
   late.read(kNow + 3 * kDay, 0, kAlone, NodeId(1));
   EXPECT_EQ(late.time(0), kNow);
 }
@@ -201,11 +314,6 @@ TEST(WrongClock, a_node_alone_that_was_off_is_no_news_and_one_whose_clock_jumps_
   ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
   world.run_for(kSecond);
   EXPECT_EQ(world.leader()->group->stats().clock_differences, 0u);
-  world.nodes[0]->host_clock.wall_start_ms += kDay;
-  world.run_for(kSecond);
-  EXPECT_EQ(world.leader()->group->stats().clock_differences, 0u) << "the clock keeps following the log time";
-  world.nodes[0]->host_clock.wall_start_ms -= 2 * kDay;
-  world.run_for(kSecond);
   world.nodes[0]->host_clock.wall_start_ms += kDay;
   world.run_for(kSecond);
   EXPECT_EQ(world.leader()->group->stats().clock_differences, 1u);

@@ -65,11 +65,11 @@ struct RetentionOfThree : RetentionWorld {
   RetentionOfThree() : RetentionWorld(3) {}
 };
 
-// Records are kept for seven days, and the producer runs on the node's machine.
-struct RetentionOfOne : RetentionWorld {
+// Records are kept for seven days, and the producer has the clock of the nodes.
+struct RetentionOfAWeek : RetentionWorld {
+  using RetentionWorld::RetentionWorld;
   static constexpr WallMs kOneDay = 24 * kHour;
 
-  RetentionOfOne() : RetentionWorld(1) {}
   void SetUp() override {
     ASSERT_NO_FATAL_FAILURE(RetentionWorld::SetUp());
     world.leader()->group->raise_level(kFeatureLevelMax);
@@ -77,34 +77,57 @@ struct RetentionOfOne : RetentionWorld {
     limit({.ms = 7 * kOneDay, .bytes = -1});
   }
   void set_clock(WallMs by) {
-    world.nodes[0]->host_clock.wall_start_ms += by;
+    for (const auto& node : world.nodes) node->host_clock.wall_start_ms += by;
     world.run_for(200 * kMillisecond);
   }
   void restart(WallMs clock_moves_by) {
-    world.nodes[0]->crash();
-    world.nodes[0]->host_clock.wall_start_ms += clock_moves_by;
-    world.boot(1);
+    for (const auto& node : world.nodes) {
+      node->crash();
+      node->host_clock.wall_start_ms += clock_moves_by;
+    }
+    world.boot_all();
     ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
     limit({.ms = 7 * kOneDay, .bytes = -1});
+    world.run_for(50 * kMillisecond);  // no clock reading is in flight afterward
+  }
+  // Advances all clocks, including the monotonic ones, without the idle iterations.
+  void pass(WallMs ms) {
+    for (const auto& node : world.nodes) node->host_clock.offset += ms * kMillisecond;
+    world.run_for(5 * kSecond);
+    ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
   }
   // Fills more than one segment, and waits for a checkpoint.
-  void produce() {
-    append_at(now(), 10);
+  void produce(WallMs age_ms = 0) {
+    append_at(now() - age_ms, 10);
     world.run_for(5 * kSecond);
   }
-  Offset start() { return world.leader()->group->find(kLogged)->log_start_offset(); }
+  Partition& partition() { return *world.leader()->group->find(kLogged); }
+  Offset start() { return partition().log_start_offset(); }
   // The first `records` stay although a producer confirms the clock, and go when they have really aged.
   void expect_kept_for_a_period(std::int64_t records) {
     produce();
+    pass(kHour);
     EXPECT_EQ(start(), Offset(0));
     restart(6 * kOneDay);
     produce();
+    pass(kHour);
     EXPECT_EQ(start(), Offset(0));
     restart(2 * kOneDay);
     produce();
+    EXPECT_EQ(start(), Offset(0)) << "expiry pauses after the restart";
+    pass(kHour);
     EXPECT_GE(start(), Offset(records));
   }
 };
+
+struct RetentionOfOne : RetentionOfAWeek {
+  RetentionOfOne() : RetentionOfAWeek(1) {}
+};
+
+struct RetentionOfNodes : RetentionOfAWeek, ::testing::WithParamInterface<std::uint32_t> {
+  RetentionOfNodes() : RetentionOfAWeek(GetParam()) {}
+};
+INSTANTIATE_TEST_SUITE_P(nodes, RetentionOfNodes, ::testing::Values(1u, 3u));
 
 TEST_F(RetentionOfThree, empties_a_quiet_partition_on_every_member_and_it_goes_on_at_its_end) {
   ASSERT_NO_FATAL_FAILURE(upgrade());
@@ -237,22 +260,91 @@ TEST_F(RetentionOfOne, keeps_records_of_1970_that_a_crash_left_in_the_write_ahea
   expect_kept_for_a_period(10);
 }
 
-TEST_F(RetentionOfOne, deletes_records_of_an_earlier_start_when_the_clock_is_set_forward) {
-  produce();
-  restart(0);
-  set_clock(30 * kOneDay);
-  produce();
+TEST_F(RetentionOfOne, a_small_step_postpones_deletion_only_by_its_length) {
+  produce(5 * kOneDay);
+  set_clock(60'000);
+  pass(2 * kOneDay - 120'000);
+  EXPECT_EQ(start(), Offset(0));
+  pass(120'000);
   EXPECT_GT(start(), Offset(0));
 }
 
-TEST_F(RetentionOfOne, a_small_step_postpones_deletion_only_by_its_length) {
-  append_at(now() - 6 * kOneDay, 10);
-  world.run_for(5 * kSecond);
-  set_clock(60'000);
+TEST_P(RetentionOfNodes, a_step_ages_no_record_of_an_earlier_start) {
   produce();
-  restart(kOneDay + kHour);
+  restart(60'000);
+  set_clock(30 * kOneDay);
+  expect_kept_for_a_period(10);
+}
+
+TEST_P(RetentionOfNodes, records_after_a_step_expire_on_time) {
+  set_clock(900 * kOneDay);
   produce();
-  EXPECT_GT(start(), Offset(0));
+  pass(7 * kOneDay - kHour);
+  EXPECT_EQ(start(), Offset(0));
+  pass(2 * kHour);
+  EXPECT_EQ(start(), Offset(10));
+}
+
+TEST_P(RetentionOfNodes, a_step_backward_ages_no_record_that_gets_its_timestamp_from_it) {
+  set_clock(-30 * kOneDay);
+  produce();
+  set_clock(30 * kOneDay);
+  expect_kept_for_a_period(10);
+}
+
+TEST_P(RetentionOfNodes, a_wrong_clock_at_a_start_deletes_nothing_if_it_is_corrected_within_an_hour) {
+  produce();
+  restart(30 * kOneDay);
+  produce();
+  restart(0);
+  pass(kHour / 2);
+  ASSERT_TRUE(world.leader()->group->expiry_pause());
+  set_clock(-30 * kOneDay);
+  EXPECT_FALSE(world.leader()->group->expiry_pause());
+  pass(2 * kHour);
+  EXPECT_EQ(start(), Offset(0));
+}
+
+TEST_P(RetentionOfNodes, a_short_restart_of_an_idle_node_pauses_nothing) {
+  pass(3 * kOneDay);
+  restart(60'000);
+  world.run_for(kSecond);
+  EXPECT_FALSE(world.leader()->group->expiry_pause());
+}
+
+TEST_P(RetentionOfNodes, old_timestamps_stay_for_a_day_after_the_append) {
+  pass(8 * kOneDay);  // the active segment is no younger than the feature level
+  produce(30 * kOneDay);
+  restart(0);
+  pass(23 * kHour);
+  EXPECT_EQ(start(), Offset(0));
+  ASSERT_TRUE(partition().due_deletion());
+  EXPECT_LT(std::abs(partition().due_deletion()->at - now() - kHour), 60'000);
+  pass(kHour);
+  EXPECT_EQ(start(), Offset(10));
+  EXPECT_FALSE(partition().due_deletion());
+}
+
+TEST_P(RetentionOfNodes, old_timestamps_stay_for_a_shorter_retention_but_do_not_delay_the_size_limit) {
+  pass(8 * kOneDay);
+  produce(30 * kOneDay);
+  limit({.ms = kHour, .bytes = -1});
+  pass(kHour - 60'000);
+  EXPECT_EQ(start(), Offset(0));
+  pass(60'000);
+  EXPECT_EQ(start(), Offset(10));
+  produce(30 * kOneDay);
+  limit({.ms = kHour, .bytes = 0});
+  world.run_for(kSecond);
+  EXPECT_EQ(start(), Offset(20));
+}
+
+TEST_P(RetentionOfNodes, current_timestamps_cause_no_warning) {
+  limit({.ms = kHour, .bytes = -1});
+  produce(60'000);
+  pass(kHour - 30'000);
+  EXPECT_EQ(start(), Offset(0));
+  EXPECT_FALSE(partition().due_deletion());
 }
 
 }  // namespace

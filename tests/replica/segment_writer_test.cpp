@@ -72,7 +72,7 @@ class SegmentWriterTest : public testing::Test {
                         PartitionActivity(3 * kSecond, 256),
                         {.group = RaftGroupId(0),
                          .directory = "/data",
-                         .append_time = [](WallMs, WallMs) { return WallMs{-1}; },
+                         .set_times = [](store::BatchRef&, WallMs) {},
                          .written = [this](Partition& partition) { written_.push_back(partition.id()); },
                          .failed = [this](const std::string& cause) { failures_.push_back(cause); }}};
   Nanos now_ = kSecond;

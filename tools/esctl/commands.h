@@ -268,7 +268,8 @@ struct SlowHistoryOptions {
 [[nodiscard]] Status node_add(const Options& options, const NodeAddOptions& node);
 // Decommissions a node and waits until it has left all Raft groups. Fails with Errc::not_found for an unknown
 // node.
-[[nodiscard]] Status node_remove(const Options& options, std::int32_t id, bool no_wait);
+[[nodiscard]] Status node_remove(const Options& options, std::int32_t id, bool no_wait,
+                                 bool reduces_replicas);
 // These commands manage dynamic settings.
 [[nodiscard]] Status config_show(const Options& options, const ConfigShowOptions& show);
 [[nodiscard]] Status config_set(const Options& options, const ConfigChangeOptions& wanted);

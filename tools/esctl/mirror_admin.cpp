@@ -338,7 +338,7 @@ Result<MirrorPromotion> plan_clean_promotion(MirrorClient& cluster, FoundMirror 
 }
 
 std::string forced_promotion_warning(const MirrorSummary& summary, const MirrorSelection& selection,
-                                     const MirrorPromotion& promotion) {
+                                     const MirrorPromotion& promotion, bool keeps) {
   std::int64_t lag = 0;
   std::int64_t unreported = 0;
   for (const MirrorSummary::Topic& topic : summary.topics) {
@@ -361,6 +361,10 @@ std::string forced_promotion_warning(const MirrorSummary& summary, const MirrorS
         "  - Consumer groups that still follow no longer wait for the records of these topics. If one writes "
         "to\n"
         "    them, promote it now, or it may later skip work.\n";
+  if (!keeps && !promotion.topics.empty())
+    text +=
+        "  - When the delete delay ends, retention applies, and the records that the source has deleted are\n"
+        "    deleted here. To keep all records, add --keep.\n";
   text += fmt::format("  - Each partition skips {}.\n", mirror_count_text(promotion.gap, "offset"));
   return text + "  - You must fence the old cluster, so that no application continues to use it.\n";
 }
@@ -373,7 +377,7 @@ MirrorPromotion plan_forced_promotion(const Options& options, const MirrorClient
   MirrorPromotion promotion{
       .topics = following_topics(mirror, wanted.selection.topics),
       .gap = wanted.gap.value_or(default_promotion_gap(summary, wanted.selection.topics))};
-  print_mirror_warning(options, forced_promotion_warning(summary, wanted.selection, promotion));
+  print_mirror_warning(options, forced_promotion_warning(summary, wanted.selection, promotion, wanted.keep));
   return promotion;
 }
 

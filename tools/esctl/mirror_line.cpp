@@ -144,7 +144,8 @@ void add_mirror_promote(CLI::App& parent, const Options& options, Command& chose
       ->type_name("N")
       ->transform(decimal_from(0))
       ->needs(force);
-  app->add_flag("--keep", wanted->keep, "Turn off retention in the promoted topics");
+  app->add_flag("--keep", wanted->keep,
+                "Turn off retention, and keep the records that the source has deleted");
   app->footer(
       "\nWithout patterns, the command promotes all topics and consumer groups. Stop their applications at\n"
       "the source first. If the copies are incomplete or the applications are still active, the command\n"

@@ -251,7 +251,7 @@ Status node_add(const Options& options, const NodeAddOptions& node) {
   return {};
 }
 
-Status node_remove(const Options& given, std::int32_t id, bool no_wait) {
+Status node_remove(const Options& given, std::int32_t id, bool no_wait, bool reduces_replicas) {
   // The removed node answers to the end, but soon does not hear what the others decide: they are asked.
   Options options = given;
   if (const auto listing = list_nodes(given)) {
@@ -262,7 +262,7 @@ Status node_remove(const Options& given, std::int32_t id, bool no_wait) {
     }
     if (!others.empty()) options.bootstrap = others;
   }
-  const Request request{.action = Request::kRemove, .node_id = id};
+  const Request request{.action = Request::kRemove, .node_id = id, .reduces_replicas = reduces_replicas};
   if (Status status = alter(options, fmt::format("cannot remove node {}", id), request); !status)
     return status;
   Deadline deadline = options.deadline();

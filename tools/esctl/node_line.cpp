@@ -51,6 +51,9 @@ void add_node(CLI::App& root, const Options& options, Command& chosen) {
   auto no_wait = std::make_shared<bool>(false);
   remove->add_option("--id", *id, "Id of the node")->required()->check(CLI::Range(1, 2147483647));
   remove->add_flag("--no-wait", *no_wait, "Return as soon as the removal has started");
+  auto reduces = std::make_shared<bool>(false);
+  remove->add_flag("--reduce-replicas", *reduces,
+                   "Allow fewer nodes than the replication factor, or than three");
   remove->footer(
       "\n"
       "With a replication factor, the node's replicas first move to other nodes, and the timeout starts\n"
@@ -63,8 +66,10 @@ void add_node(CLI::App& root, const Options& options, Command& chosen) {
       "background.\n\n"
       "EXAMPLES\n"
       "  esctl node remove --id 3");
-  remove->callback([&options, &chosen, id, no_wait] {
-    chosen = [&options, id, no_wait] { return plain(node_remove(options, *id, *no_wait)); };
+  remove->callback([&options, &chosen, id, no_wait, reduces] {
+    chosen = [&options, id, no_wait, reduces] {
+      return plain(node_remove(options, *id, *no_wait, *reduces));
+    };
   });
 }
 

@@ -19,6 +19,9 @@ inline constexpr FeatureLevel kFeatureLevelMax{5};    // highest level that this
 inline constexpr FeatureLevel kLevelOfFences{5};      // docs/decisions/0072-catalog-fences.md
 inline constexpr FeatureLevel kLevelOfKeptProducers{5};
 inline constexpr FeatureLevel kLevelOfCopiedIds{5};
+inline constexpr FeatureLevel kLevelOfClockSteps{5};  // docs/decisions/0038
+inline constexpr FeatureLevel kLevelOfWriteTimes{5};
+inline constexpr FeatureLevel kLevelOfPromotionHolds{5};
 
 // A one-line description of a feature for operators, and the feature level that enables it.
 struct FeatureLevelChange {
@@ -72,6 +75,10 @@ inline constexpr std::array kFeatureLevelChanges = {
     FeatureLevelChange{kLevelOfKeptProducers,
                        "a Raft group holds a million idempotent producers, and evicts only idle ones"},
     FeatureLevelChange{kLevelOfCopiedIds, "a mirror copies the event ids of topics with dedup.window.ms"},
+    FeatureLevelChange{kLevelOfClockSteps, "a step of the clocks ages no data, also after a restart"},
+    FeatureLevelChange{kLevelOfWriteTimes,
+                       "records with old timestamps stay for a day after their append, also after a restart"},
+    FeatureLevelChange{kLevelOfPromotionHolds, "the delete delay of a mirror continues after a promotion"},
 };
 
 }  // namespace esc

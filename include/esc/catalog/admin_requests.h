@@ -196,7 +196,7 @@ struct CopyTopic {
   std::string topic{};
   TopicId source_id{};
   std::int32_t partitions = 0;
-  TopicOverrides settings{};  // the effective values
+  TopicOverrides settings{};  // the overrides of the copy
   TopicId reclaimed{};        // a reverse mirror makes the topic with this id follow instead of creating one
   bool operator==(const CopyTopic&) const = default;
   static void describe(auto& fields, auto& self) {

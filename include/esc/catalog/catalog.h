@@ -160,6 +160,7 @@ class Catalog {
   CatalogChange apply_change(const command::DeleteMirror& command);
   CatalogChange apply_change(command::CreateCopy command);
   CatalogChange apply_change(const command::Promote& command);
+  CatalogChange apply_change(const command::PromoteWithHold& command);
   CatalogChange apply_change(command::UpdateCopy command);
   CatalogChange apply_change(const command::CopyAccess& command);
   template <class Command>

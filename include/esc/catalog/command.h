@@ -381,6 +381,13 @@ struct ForgetTopics {
   static void describe(auto& fields, auto& self) { fields(self.topics); }
 };
 
+// Promotes topics, and gives them a PromotionHold. Promotion::keep also applies to topics that were promoted
+// earlier. This command requires feature level 5.
+struct PromoteWithHold {
+  Promote promote;
+  static void describe(auto& fields, auto& self) { fields(self.promote); }
+};
+
 }  // namespace command
 
 // The first byte of an encoded command is the 1-based position of its type in this list. New commands must
@@ -394,7 +401,7 @@ using CatalogCommand =
                  command::SetMirror, command::DeleteMirror, command::CreateCopy, command::Promote,
                  command::UpdateCopy, command::CopyAccess, command::Fenced<command::DeleteTopic>,
                  command::Fenced<command::SetOverrides>, command::Fenced<command::SetSettings>,
-                 command::ForgetTopics>;
+                 command::ForgetTopics, command::PromoteWithHold>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.

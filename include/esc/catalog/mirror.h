@@ -60,6 +60,18 @@ struct Mirror {
   }
 };
 
+// Describes how the delete delay of a mirror continues after the promotion of a topic.
+struct PromotionHold {
+  std::int64_t delay_ms = -1;  // -1 if the topic has no hold
+  bool keeps_deleted = false;  // the records that the source has deleted stay
+  bool of_compaction = false;  // compaction was still waiting for the delay
+
+  bool operator==(const PromotionHold&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.delay_ms, self.keeps_deleted, self.of_compaction);
+  }
+};
+
 // The origin of a topic that a mirror has created or reclaimed. All fields are zero for other topics.
 struct TopicSource {
   Index mirror{};  // Mirror::id
@@ -70,6 +82,7 @@ struct TopicSource {
   // If the source has turned on compaction, the following copy is not compacted until the controller resets
   // this field to 0, which it does after this time.
   WallMs compacts_from = 0;
+  PromotionHold hold{};  // describe() omits this field, which feature level 5 has added
 
   static void describe(auto& fields, auto& self) {
     fields(self.mirror, self.id, self.since, self.follows, self.gap, self.compacts_from);

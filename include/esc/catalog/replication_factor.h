@@ -47,6 +47,10 @@ inline constexpr std::size_t kFactorMax = 5;
 }
 // Returns the number of nodes that are not being decommissioned.
 [[nodiscard]] std::size_t staying_count(const Catalog& catalog, const NodeOptions& options);
+// Returns the replication factor or, without one, the number of nodes that tolerates a failure.
+[[nodiscard]] std::size_t needed_nodes(const Catalog& catalog);
+// Returns how many replicas each partition lacks because nodes were removed.
+[[nodiscard]] std::size_t missing_replicas(const Catalog& catalog, const NodeOptions& options);
 
 // Returns true if the Raft group is to have only coordinators and internal topics. This applies to the
 // initial Raft groups of a cluster with a replication factor and at least five nodes.

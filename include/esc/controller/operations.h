@@ -94,7 +94,8 @@ struct AdminBatch : Operation, ListNode<AdminBatch> {
 // Adds or decommissions a node.
 struct NodeChangeRequest : Operation, ListNode<NodeChangeRequest> {
   bool remove = false;
-  NodeRecord record;  // a removal uses only the node id
+  bool reduces_replicas = false;  // confirms a removal that leaves fewer nodes than the replication factor
+  NodeRecord record;              // a removal uses only the node id
   wire::ErrorCode code = wire::ErrorCode::none;
   std::string message;
   Index index;  // the Raft index of the proposal; 0 if there is none

@@ -31,6 +31,8 @@ enum class InjectedBug : std::uint8_t {
   renewals_ignored,              // fails to detect the restoration of a data copy from the same run
   own_clock_expires,             // expires data by the local clock instead of the cluster clock
   own_clock_stamps,              // takes append times from the local clock instead of the cluster clock
+  clock_step_expires,            // expires records by the median of the clocks, even after a step
+  old_timestamps_expire,         // expires records by their timestamps alone
   log_start_not_reported,        // ignores the log start offset of a snapshot
   full_disk_forgets,             // treats a checkpoint as written although the disk was full
   compaction_not_reported,       // ignores the offset up to which a snapshot was compacted

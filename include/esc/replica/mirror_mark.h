@@ -17,33 +17,41 @@ namespace esc::replica {
 struct MirrorState {
   Index since{};  // the catalog index of the last change, or 0 if no mirror has created the topic
   bool follows = false;
-  std::int64_t gap = 0;  // the number of offsets that the promotion skips
+  std::int64_t gap = 0;               // the number of offsets that the promotion skips
+  std::int64_t delete_delay_ms = -1;  // the mirror's delay at the promotion, or -1 if it ends there
 };
 
 // The replicated mirror state of a partition. describe() defines its format (docs/formats/wal.md).
 struct MirrorMark {
   struct LogStart {
     Offset offset;
-    WallMs seen_at = 0;
+    WallMs time = 0;  // when the mirror saw the offset or, after the promotion, when the offset is due
     bool operator==(const LogStart&) const = default;
-    static void describe(auto& fields, auto& self) { fields(self.offset, self.seen_at); }
+    static void describe(auto& fields, auto& self) { fields(self.offset, self.time); }
   };
 
   Index since{};  // as in MirrorState
   bool follows = false;
   Offset writable_from{};  // the offset of the first record after the promotion
   // The following fields are used while the partition follows.
-  std::int32_t source_epoch = -1;      // the source's leader epoch at the end of the copy, or -1 if unknown
-  bool has_copied = false;             // a batch of the source has been appended
-  bool diverged = false;               // the source has lost records that were copied
-  std::int64_t missed = 0;             // offsets that the source deleted before they were copied
-  std::vector<LogStart> log_starts{};  // the source's log start offsets that wait for the delay, ascending
+  std::int32_t source_epoch = -1;  // the source's leader epoch at the end of the copy, or -1 if unknown
+  bool has_copied = false;         // a batch of the source has been appended
+  bool diverged = false;           // the source has lost records that were copied
+  std::int64_t missed = 0;         // offsets that the source deleted before they were copied
+  // The source's log start offsets that wait for the delay, ascending. A promotion keeps them, and adds an
+  // element whose time is one delay later. Retention waits for that time.
+  std::vector<LogStart> log_starts{};
   // A reverse mirror has reclaimed the partition with its records, and has not compared the ends yet.
   bool unconfirmed = false;
   bool lacks_tombstones = false;  // the source may have removed a tombstone before it was copied
   // These two fields are also set by a promotion, for a later reverse mirror.
   Offset common_end{-1};   // the end of the records that both clusters had at the promotion, or -1 if unknown
   WallMs complete_at = 0;  // the copy needs no tombstone that the source wrote before this time
+
+  // Returns true while the delete delay protects the records from the partition's own retention.
+  [[nodiscard]] bool delays_deletion(WallMs now) const {
+    return follows || (!log_starts.empty() && now < log_starts.back().time);
+  }
 
   bool operator==(const MirrorMark&) const = default;
   static void describe(auto& fields, auto& self) {

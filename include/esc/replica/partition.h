@@ -57,7 +57,16 @@ struct PartitionIdentity {
 struct Retention {
   std::int64_t ms = -1;
   std::int64_t bytes = -1;
+  // These two apply to a promoted copy. See MirrorMark::log_starts.
+  bool completes_deletions = false;  // the source's deletions take effect when they are due
+  bool holds_compaction = false;     // compaction also waits for the end of the delete delay
   bool operator==(const Retention&) const = default;
+};
+
+// A deletion that the operator may not expect.
+struct DueDeletion {
+  bool is_after_promotion = false;  // otherwise, the records arrived with old timestamps
+  WallMs at = 0;                    // by RaftGroup::time()
 };
 
 // The event ids (client-supplied deduplication keys) of a batch, one per record. Id::none() is true for a
@@ -193,6 +202,9 @@ class Partition {
 
   [[nodiscard]] const Retention& retention() const { return retention_; }
   void set_retention(const Retention& retention) { retention_ = retention; }
+  // Only the leader updates this value.
+  [[nodiscard]] const std::optional<DueDeletion>& due_deletion() const { return due_deletion_; }
+  void set_due_deletion(const std::optional<DueDeletion>& due) { due_deletion_ = due; }
   // Returns nullopt if the topic is not compacted.
   [[nodiscard]] const std::optional<store::CompactionRules>& compaction() const { return compaction_; }
   void set_compaction(const std::optional<store::CompactionRules>& rules) { compaction_ = rules; }
@@ -256,6 +268,7 @@ class Partition {
   Offset high_watermark_{0};
   Offset log_start_wanted_{0};  // the committed log start offset
   Retention retention_;
+  std::optional<DueDeletion> due_deletion_;
   std::optional<store::CompactionRules> compaction_;
   bool log_append_time_ = false;
   bool deleted_ = false;

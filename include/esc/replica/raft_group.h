@@ -30,6 +30,7 @@
 #include "esc/replica/catalog_state.h"
 #include "esc/replica/child_replica.h"
 #include "esc/replica/commit_waiter.h"
+#include "esc/replica/expiry_pause.h"
 #include "esc/replica/frame_ring.h"
 #include "esc/replica/participant.h"
 #include "esc/replica/partition.h"
@@ -314,6 +315,7 @@ class RaftGroup final {
   // Returns the time used for retention and expiry. It follows a majority of the node clocks
   // (raft_group_clock.h).
   [[nodiscard]] WallMs time() const;
+  [[nodiscard]] std::optional<ExpiryPause> expiry_pause() const;
   [[nodiscard]] const RaftGroupStats& stats() const;
   [[nodiscard]] const RaftGroupOptions& options() const;
   // Returns null on a standalone node.

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -113,6 +114,7 @@ struct BatchRef {
   // timestamps are missing or may be wrong. Retention measures age from the later of this time and
   // `max_timestamp`.
   WallMs appended_ms = -1;
+  WallMs written_ms = -1;  // the log time of the append, or -1 if unknown
 };
 
 struct AppendOp {
@@ -195,6 +197,7 @@ struct PartitionState {
     std::uint32_t generation = 0;  // distinguishes rewritten files; 0 until a compaction or other rewrite
     WallMs first_timestamp = -1;   // maximum timestamp of the first batch, or -1 if unknown
     WallMs appended_ms = -1;       // largest BatchRef::appended_ms, or -1 if unknown
+    WallMs written_ms = -1;        // largest BatchRef::written_ms, or -1 if unknown
     bool operator==(const Segment&) const = default;
   };
   std::vector<Segment> segments;  // ascending; the last one is active
@@ -203,6 +206,10 @@ struct PartitionState {
   // none.
   WallMs tombstones_until = 0;
 };
+
+// A segment does not expire until this time or RetentionRules::ms has passed since its last append, however
+// old its timestamps are.
+inline constexpr WallMs kLateRecordsStayMs = 86'400'000;
 
 // Retention limits by age and size, where -1 means unlimited. Retention deletes only whole segments.
 struct RetentionRules {
@@ -213,6 +220,7 @@ struct RetentionRules {
   // The active segment and segments without record timestamps are treated as if they had been written no
   // earlier than this time. With the default value, those segments never expire by age.
   WallMs since_ms = INT64_MAX;
+  WallMs clock_steps_ms = 0;  // how far the timestamps of new records are ahead of log time
 };
 
 // A topic's compaction settings.
@@ -222,6 +230,7 @@ struct CompactionRules {
   std::int64_t max_lag_ms = INT64_MAX;            // data uncompacted for this long forces a compaction
   std::uint32_t dirty_permille = 500;  // uncompacted fraction of sealed bytes that triggers compaction
   Offset until{INT64_MAX};             // segments that extend past this offset are not compacted
+  WallMs clock_steps_ms = 0;           // as in RetentionRules
   bool operator==(const CompactionRules&) const = default;
 };
 
@@ -315,11 +324,13 @@ class PartitionLog {
 
   // Returns the log start offset that applying `rules` would give. Changes nothing.
   [[nodiscard]] virtual Offset retention_point(const RetentionRules& rules) const = 0;
-  // Adjusts the segments' append times after the wall clock jumped forward by `step_ms` (possibly 0) to
-  // `now_ms`. The times of segments written since open() move forward by `step_ms`, so that the jump does not
-  // make retention delete them early. All append times are also capped at `now_ms`. Returns true if a time
-  // changed, which the next checkpoint must save.
-  virtual bool correct_append_times(WallMs step_ms, WallMs now_ms) = 0;
+  // Returns the time at which the first segment expires whose records were appended long after their
+  // timestamps, and stay only because of kLateRecordsStayMs. Returns nullopt if none expires within that
+  // time.
+  [[nodiscard]] virtual std::optional<WallMs> late_records_expire_at(const RetentionRules& rules) const = 0;
+  // Limits the segments' append and write times to `now_ms`. Returns true if a time changed, which the next
+  // checkpoint must save.
+  virtual bool correct_append_times(WallMs now_ms) = 0;
   // Advances the log start offset. Segments entirely below it become unreadable immediately. Their files are
   // deleted in the background after release_removed(), once no read uses them.
   virtual void set_log_start(Offset offset) = 0;

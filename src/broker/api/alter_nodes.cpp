@@ -29,6 +29,7 @@ void handle_alter_nodes(Broker& broker, Request& request) {
   auto admin_request = std::make_unique<NodeChangeCall>();
   admin_request->request = &request;
   admin_request->remove = asked->action == Asked::kRemove;
+  admin_request->reduces_replicas = asked->reduces_replicas;
   admin_request->record.node = NodeId(static_cast<std::uint32_t>(asked->node_id));
   admin_request->record.host = asked->host;
   admin_request->record.port = static_cast<std::uint16_t>(asked->port);

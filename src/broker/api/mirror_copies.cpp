@@ -5,6 +5,7 @@
 #include "../requests/respond.h"
 #include "client_call.h"
 #include "esc/catalog/mirror_access.h"
+#include "esc/catalog/topic_keys.h"
 #include "esc/wire/api/copy_access.h"
 #include "esc/wire/api/copy_offsets.h"
 #include "esc/wire/api/copy_records.h"
@@ -267,7 +268,14 @@ void handle_copy_topics(Broker& broker, Request& request) {
     catalog::CopyTopic copy{std::string(asked->mirror), std::string(topic.name), topic.source_id.bytes,
                             topic.partitions};
     copy.reclaimed = topic.reclaimed.bytes;
-    for (const auto& [key, value] : topic.settings) copy.settings.emplace_back(key, value);
+    // Every core holds the overrides of every topic, so inherited values that equal the defaults are left
+    // out.
+    for (const auto& [name, value, is_own] : topic.settings) {
+      const catalog::TopicKey* const key = catalog::find_topic_key(name);
+      if (is_own || key == nullptr ||
+          catalog::value_of(*key, broker.context().options().topic_defaults, nullptr) != value)
+        copy.settings.emplace_back(name, value);
+    }
     call->admin_requests.emplace_back(std::move(copy));
   }
   if (asked->complete_at_ms >= 0) {

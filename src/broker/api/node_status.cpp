@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "../admin/canaries.h"
+#include "../cluster/due_deletions.h"
 #include "../cluster/redirect.h"
 #include "../cluster/replica_watch.h"
 #include "../core/access.h"
@@ -51,6 +52,7 @@ struct Pace {
   std::uint64_t fetched_bytes = 0;
   std::vector<StatusResponse::Core> cores{};
   controller::BalanceStatus balance{};
+  std::vector<TopicDeletion> deletions{};
 };
 
 bool is_still_authorized(Broker& broker, Request& request, Index authorization_known);
@@ -164,6 +166,7 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
         describe_groups(target, room);
         Pace pace = measure(target.context());
         pace.balance = target.balance_status();
+        pace.deletions = due_deletions(target.context());
         return pace;
       },
       [&broker, &request, room, canaries = std::move(canaries),
@@ -176,6 +179,7 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
           total.disk.space = core.answer.disk.space;  // all cores use the same disks
           total.datagram_links += core.answer.datagram_links;
           total.limits.insert(total.limits.end(), core.answer.limits.begin(), core.answer.limits.end());
+          std::ranges::copy(core.answer.deletions, std::back_inserter(total.deletions));
           total.produced_records += core.answer.produced_records;
           total.produced_bytes += core.answer.produced_bytes;
           total.fetched_bytes += core.answer.fetched_bytes;
@@ -312,6 +316,14 @@ void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> 
                       .rejected = visible_subject(access, use.rejected)});
   }
   response.limits = limits;
+  std::vector<StatusResponse::DueDeletion> deletions;
+  for (const TopicDeletion& due : total.deletions) {
+    const bool is_visible = access.allows(auth::Operation::describe, auth::ResourceType::topic, due.topic);
+    deletions.push_back({is_visible ? due.topic : std::string_view(), due.is_after_promotion, due.in_ms});
+  }
+  response.due_deletions = deletions;
+  response.missing_replicas =
+      static_cast<std::int32_t>(catalog::missing_replicas(broker.context().cluster().catalog(), options));
   response.replication_factor =
       static_cast<std::int32_t>(catalog::replication_factor(broker.context().cluster().catalog()));
   const std::vector<wire::String> obstacles(total.balance.obstacles.begin(), total.balance.obstacles.end());
@@ -369,6 +381,10 @@ void describe_group(Broker& broker, const replica::RaftGroup& group, std::span<S
   }
   describe_election(broker.context(), group.id(), answer);
   answer.disk = describe_disk(broker, group);
+  if (const auto pause = group.expiry_pause()) {
+    answer.expiry_pause_ms = pause->remaining_ms;
+    answer.clock_jump_ms = pause->jump_ms;
+  }
   if (core.is_leader()) describe_peers(broker, group, room, answer);
 }
 

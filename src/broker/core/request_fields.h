@@ -93,7 +93,7 @@ template <class Topics>
 }
 
 [[nodiscard]] inline replica::MirrorState mirror_state_of(const catalog::Topic& topic) {
-  return {topic.source.since, topic.source.follows, topic.source.gap};
+  return {topic.source.since, topic.source.follows, topic.source.gap, topic.source.hold.delay_ms};
 }
 
 // Returns true if the leader has appended everything that `wanted` requires.

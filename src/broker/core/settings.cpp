@@ -22,7 +22,11 @@ void apply_to(const catalog::TopicSettings& settings, replica::Partition& partit
 
 void apply_to(const TopicView& view, replica::Partition& partition) {
   apply_to(view.settings, partition);
-  if (view.topic->source.follows) partition.set_retention({});
+  const catalog::PromotionHold& hold = view.topic->source.hold;
+  replica::Retention retention = view.topic->source.follows ? replica::Retention() : partition.retention();
+  retention.completes_deletions = hold.delay_ms >= 0 && !hold.keeps_deleted;
+  retention.holds_compaction = hold.of_compaction;
+  partition.set_retention(retention);
   if (view.topic->source.compacts_from != 0) partition.set_compaction(std::nullopt);
 }
 

@@ -152,13 +152,17 @@ CheckpointPartition decode_partition_value(ByteReader& reader) {
   return decode_partition(reader, kCheckpointVersion, kLevelOfStateRecords);
 }
 
-void encode_segment_value(const store::PartitionState::Segment& segment, std::vector<std::byte>& out) {
+void encode_segment_value(const store::PartitionState::Segment& segment, FeatureLevel level,
+                          std::vector<std::byte>& out) {
   ByteWriter writer(out);
   encode_segment(writer, segment, kLevelOfStateRecords);
+  if (level >= kLevelOfWriteTimes) writer.number(segment.written_ms);
 }
 
 store::PartitionState::Segment decode_segment_value(ByteReader& reader) {
-  return decode_segment(reader, kCheckpointVersion, kLevelOfStateRecords);
+  auto segment = decode_segment(reader, kCheckpointVersion, kLevelOfStateRecords);
+  if (!reader.at_end()) segment.written_ms = reader.number<std::int64_t>();
+  return segment;
 }
 
 void encode_configuration(const raft::Configuration& configuration, ByteWriter& writer) {
@@ -192,6 +196,7 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
   writer.number(checkpoint.partition_max.value());
   writer.number(checkpoint.producer_ids);
   if (checkpoint.level >= kLevelOfFences) writer.number(checkpoint.catalog_fence.value());
+  if (checkpoint.level >= kLevelOfClockSteps) writer.number(checkpoint.clock_steps_ms);
   if (checkpoint.level >= kLevelOfStateRecords) {
     encode_saved_state(writer, checkpoint.state);
   } else {
@@ -249,6 +254,7 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Fe
   checkpoint.partition_max = PartitionId(reader.number<std::uint32_t>());
   if (version > kVersionMin) checkpoint.producer_ids = reader.number<std::uint64_t>();
   if (checkpoint.level >= kLevelOfFences) checkpoint.catalog_fence = Fence(reader.number<std::uint64_t>());
+  if (checkpoint.level >= kLevelOfClockSteps) checkpoint.clock_steps_ms = reader.number<std::int64_t>();
   if (checkpoint.level >= kLevelOfStateRecords) {
     checkpoint.state = decode_saved_state(reader);
   } else {

@@ -66,9 +66,10 @@ struct Checkpoint {
   std::uint64_t producer_ids = 0;   // number of producer ids that this Raft group has reserved
   std::vector<std::byte> metadata;  // the state machines below feature level 4; see decode_metadata()
   std::vector<CheckpointPartition> partitions;
-  // The time of the checkpoint according to the timestamps in the Raft log. It is 0 if unknown, which is
-  // always the case at feature level 1.
+  // RaftGroupClock::expiry_time() at the checkpoint. It is 0 if unknown, which is always the case at feature
+  // level 1.
   WallMs log_ms = 0;
+  WallMs clock_steps_ms = 0;  // RaftGroupClock::steps_ms(); present at feature level 5 and above
   // The encoded transaction branches (see Branches). Present at feature level 3 and above.
   std::vector<std::byte> branches{};
   Lineage lineage{};
@@ -103,7 +104,8 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
 // segment has its own state record.
 void encode_partition_value(const CheckpointPartition& partition, std::vector<std::byte>& out);
 [[nodiscard]] CheckpointPartition decode_partition_value(ByteReader& reader);
-void encode_segment_value(const store::PartitionState::Segment& segment, std::vector<std::byte>& out);
+void encode_segment_value(const store::PartitionState::Segment& segment, FeatureLevel level,
+                          std::vector<std::byte>& out);
 [[nodiscard]] store::PartitionState::Segment decode_segment_value(ByteReader& reader);
 
 // Returns true if the WAL continues from the checkpoint. If the node crashed after installing a snapshot but

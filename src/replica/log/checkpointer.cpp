@@ -219,7 +219,9 @@ void Checkpointer::on_synced(Errc code) {
 void Checkpointer::take_state() {
   checkpoint_.level = parts_.context.level;
   checkpoint_.upgraded_ms = parts_.upgraded_ms;
-  checkpoint_.log_ms = parts_.context.clock.known_time(parts_.context.now);
+  const SavedClock clock = parts_.context.clock.save(parts_.context.now);
+  checkpoint_.log_ms = clock.expiry_ms;
+  checkpoint_.clock_steps_ms = clock.steps_ms;
   checkpoint_.group = parts_.context.options.id;
   checkpoint_.through = target_;
   checkpoint_.through_term = target_term_;

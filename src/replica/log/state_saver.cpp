@@ -150,8 +150,9 @@ void StateSaver::save_segments(const CheckpointPartition& record, SavedPartition
     erase_below(segment.base_offset);
     const bool known = old != before.segments.end() && old->base_offset == segment.base_offset;
     if (known && *old++ == segment) continue;
-    records_.put(StateTable::segments, state_key(id, segment.base_offset.value()),
-                 [&](std::vector<std::byte>& out) { encode_segment_value(segment, out); });
+    records_.put(
+        StateTable::segments, state_key(id, segment.base_offset.value()),
+        [&](std::vector<std::byte>& out) { encode_segment_value(segment, group_.context.level, out); });
   }
   erase_below(Offset(INT64_MAX));
   before.segments = record.state.segments;

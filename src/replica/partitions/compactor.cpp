@@ -15,8 +15,9 @@ constexpr Nanos kCompactAfterNoSpace = 60 * kSecond;
 constexpr Nanos kRetryAfterDamage = 3600 * kSecond;
 constexpr Nanos kNever = INT64_MAX;
 
-store::CompactionRules stable_rules(const Partition& partition) {
+store::CompactionRules stable_rules(const RaftGroupContext& context, const Partition& partition) {
   store::CompactionRules rules = *partition.compaction();
+  rules.clock_steps_ms = context.clock.steps_ms();
   if (!partition.memory().transactions.open.empty()) rules.until = partition.last_stable_offset();
   return rules;
 }
@@ -71,6 +72,7 @@ bool Compactor::has_lease() const {
 bool Compactor::still_wanted() const {
   std::optional<store::CompactionRules> rules = partition_->compaction();
   if (rules) rules->until = op_.rules.until;
+  if (rules) rules->clock_steps_ms = op_.rules.clock_steps_ms;
   return rules == op_.rules && has_lease();
 }
 
@@ -110,11 +112,16 @@ std::uint32_t Compactor::look_around(Nanos now) {
 
 bool Compactor::due(const Partition& partition, Nanos now, WallMs wall_ms) {
   if (!partition.compaction().has_value() || !has_lease()) return false;
+  // A tombstone would get too early a deadline, or be removed by a wrong clock.
+  if (group_.context.clock.pause(now) || group_.context.expiry_time() < wall_ms) return false;
+  const MirrorMark* const mark = partition.memory().mirror_mark.get();
+  if (partition.retention().holds_compaction && (mark == nullptr || mark->delays_deletion(wall_ms)))
+    return false;
   if (const auto wait = waits_.find(partition.id()); wait != waits_.end()) {
     if (now < wait->second.until || checkpointer_.saved_rewrites() < wait->second.rewrites) return false;
     waits_.erase(wait);
   }
-  return partition.log().compaction_due(stable_rules(partition), wall_ms);
+  return partition.log().compaction_due(stable_rules(group_.context, partition), wall_ms);
 }
 
 void Compactor::begin(Partition& partition) {
@@ -122,7 +129,7 @@ void Compactor::begin(Partition& partition) {
   started_ = group_.context.now;
   paused_ = false;
   op_ = {};
-  op_.rules = stable_rules(partition);
+  op_.rules = stable_rules(group_.context, partition);
   op_.fate_of = BatchClassifier(group_.context, partition);
   op_.now_ms = group_.context.time();
   op_.memory_bytes = group_.context.options.compaction_memory_bytes;

@@ -7,8 +7,21 @@
 namespace esc::replica {
 namespace {
 
-constexpr std::int64_t kNoLimit = -1;
 constexpr std::size_t kPartitionsPerIteration = 16;
+
+// Returns the highest of the source's log start offsets that is due, and notes the next one in the partition.
+Offset due_log_start(Partition& partition, const MirrorMark& mark, WallMs now_ms) {
+  Offset due(0);
+  for (const MirrorMark::LogStart& start : mark.log_starts) {
+    if (start.offset <= partition.log_start_offset()) continue;
+    if (start.time > now_ms) {
+      partition.set_due_deletion({{.is_after_promotion = true, .at = start.time}});
+      break;
+    }
+    due = start.offset;
+  }
+  return due;
+}
 
 }  // namespace
 
@@ -30,8 +43,9 @@ std::uint32_t Expiry::do_work(Nanos now, bool time_is_settled) {
       return work;
     }
     Partition& partition = *group_.partitions.list()[cursor_++];
-    if (time_is_settled && partition.log().correct_append_times(0, now_ms)) checkpointer_.files_changed();
-    if (may_delete && expire(partition, now_ms)) ++work;
+    if (time_is_settled && partition.log().correct_append_times(context.clock.with_downtime(now_ms)))
+      checkpointer_.files_changed();
+    if (expire(partition, may_delete)) ++work;
   }
   return work + 1;
 }
@@ -46,16 +60,30 @@ void Expiry::note_upgrade_time(WallMs now_ms) {
   }
 }
 
-bool Expiry::expire(const Partition& partition, WallMs now_ms) {
+bool Expiry::expire(Partition& partition, bool may_delete) {
   const Retention& limits = partition.retention();
-  if (proposed_.contains(partition.id()) || (limits.ms == kNoLimit && limits.bytes == kNoLimit)) return false;
-  if (partition.mirror_mark(group_.log.term()).follows) return false;
-  store::RetentionRules rules{.ms = limits.ms, .bytes = limits.bytes, .now_ms = now_ms};
+  const MirrorMark& mark = partition.mirror_mark(group_.log.term());
+  partition.set_due_deletion(std::nullopt);
+  if (mark.follows) return false;
+  store::RetentionRules rules{.ms = limits.ms,
+                              .bytes = limits.bytes,
+                              .now_ms = group_.context.expiry_time(),
+                              .clock_steps_ms = group_.context.clock.steps_ms()};
   if (group_.context.level >= kLevelOfQuietExpiry) {
     rules.last_too = partition.next_offset() == partition.log().next_offset();
     rules.since_ms = seen_in_future_ms_.value_or(group_.upgraded_ms);
   }
-  const Offset point = std::min(partition.log().retention_point(rules), partition.last_stable_offset());
+  Offset point = partition.log().retention_point(rules);
+  if (const auto at = partition.log().late_records_expire_at(rules))
+    partition.set_due_deletion({{.at = *at}});
+  if (mark.delays_deletion(rules.now_ms)) {
+    if (point > partition.log_start_offset() || partition.due_deletion())
+      partition.set_due_deletion({{.is_after_promotion = true, .at = mark.log_starts.back().time}});
+    point = Offset(0);
+  }
+  if (limits.completes_deletions) point = std::max(point, due_log_start(partition, mark, rules.now_ms));
+  point = std::min(point, partition.last_stable_offset());
+  if (!may_delete || proposed_.contains(partition.id())) return false;
   if (point <= partition.log().log_start_offset()) return false;
   if (proposals_.set_log_start(partition.id(), point)) proposed_.insert(partition.id());
   return true;

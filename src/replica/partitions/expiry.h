@@ -32,8 +32,8 @@ class Expiry {
 
  private:
   void note_upgrade_time(WallMs now_ms);
-  // Returns true if it proposed a new log start offset.
-  bool expire(const Partition& partition, WallMs now_ms);
+  // Updates Partition::due_deletion(). Returns true if it proposed a new log start offset.
+  bool expire(Partition& partition, bool may_delete);
 
   RaftGroupState& group_;
   Proposals& proposals_;

@@ -214,12 +214,11 @@ void SegmentWriter::take_batches(SegmentBacklog& backlog, Write& write) {
   write.bytes = 0;
   while (backlog.first != kNoEntry && write.count < write.batches.size() && write.bytes < kBytesPerWrite) {
     const EntryRecord& record = ring_.entry(backlog.first);
-    write.batches[write.count] = {
-        .bytes = ByteView(record.body, record.body_bytes),
-        .base_offset = record.base_offset,
-        .last_offset = record.last_offset,
-        .max_timestamp = record.max_timestamp,
-        .appended_ms = options_.append_time(record.max_timestamp, header_of(record).timestamp_ms)};
+    write.batches[write.count] = {.bytes = ByteView(record.body, record.body_bytes),
+                                  .base_offset = record.base_offset,
+                                  .last_offset = record.last_offset,
+                                  .max_timestamp = record.max_timestamp};
+    options_.set_times(write.batches[write.count], header_of(record).timestamp_ms);
     write.serials[write.count++] = backlog.first;
     write.bytes += record.body_bytes;
     backlog.first = behind(backlog, backlog.first);

@@ -28,8 +28,8 @@ class SegmentWriter {
   struct Options {
     RaftGroupId group;
     std::string directory;  // used only in server log messages
-    // Computes BatchRef::appended_ms from the batch's maximum timestamp and the time of its Raft log entry.
-    std::function<WallMs(WallMs, WallMs)> append_time;
+    // Sets the batch's append and write times, given the time of its Raft log entry.
+    std::function<void(store::BatchRef&, WallMs)> set_times;
     // Called after each successful write. Neither this nor `failed` may destroy the writer.
     std::function<void(Partition&)> written;
     std::function<void(const std::string& cause)> failed;

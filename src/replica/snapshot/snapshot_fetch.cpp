@@ -22,11 +22,11 @@ constexpr Nanos kNoCheckpointYet = 200 * kMillisecond;
 constexpr FeatureLevel kLevelOfSavedProgress{4};
 constexpr std::string_view kCaughtUp = "this replica has caught up with the leader's checkpoint";
 
-// Returns the append time of the leader's segment that contains `offset`, or -1.
-WallMs appended_ms_at(const store::PartitionState& state, Offset offset) {
+// Returns the leader's segment that contains `offset`. Its times are unknown if there is none.
+store::PartitionState::Segment segment_at(const store::PartitionState& state, Offset offset) {
   const auto behind =
       std::ranges::upper_bound(state.segments, offset, {}, &store::PartitionState::Segment::base_offset);
-  return behind == state.segments.begin() ? -1 : std::prev(behind)->appended_ms;
+  return behind == state.segments.begin() ? store::PartitionState::Segment{offset} : *std::prev(behind);
 }
 
 Offset first_offset(const store::PartitionState& state) {
@@ -319,11 +319,13 @@ void SnapshotFetch::append_some() {
       records_used_ = records_.size();  // newer than the snapshot
       break;
     }
+    const store::PartitionState::Segment original = segment_at(record.state, next);
     batches_.push_back({.bytes = batch->bytes(),
                         .base_offset = next,
                         .last_offset = Offset(batch->last_offset()),
                         .max_timestamp = batch->max_timestamp(),
-                        .appended_ms = appended_ms_at(record.state, next)});
+                        .appended_ms = original.appended_ms,
+                        .written_ms = original.written_ms});
     next = Offset(batch->last_offset()).next();
     records_used_ += batch->bytes().size();
   }

@@ -22,8 +22,7 @@ inline constexpr std::uint16_t kSnapshotIds = 6;
 inline constexpr std::uint16_t kMemberStatus = 7;  // see membership.h
 inline constexpr std::uint16_t kLeadRequest = 8;   // no payload; the tag gives the reason
 // Kind 9 is kPayloadPart, which payload_parts.h defines.
-inline constexpr std::uint16_t kMemberClock =
-    10;  // the sender's wall clock and expiry clock, as i64 milliseconds (timekeeper.h)
+inline constexpr std::uint16_t kMemberClock = 10;  // a ClockReport (raft_group_clock.h)
 // Kinds 11 and 12 belong to the datagram path of the peer module.
 inline constexpr std::uint16_t kCopyLimitsRequest = 13;  // no payload
 inline constexpr std::uint16_t kCopyLimits = 14;

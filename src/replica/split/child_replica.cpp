@@ -40,6 +40,7 @@ Checkpoint checkpoint_of_child(const Checkpoint& parent, const RaftGroupOptions&
   child.partition_max = parent.partition_max;
   child.catalog_fence = parent.catalog_fence;
   child.log_ms = parent.log_ms;
+  child.clock_steps_ms = parent.clock_steps_ms;
   if (options.replica_injected_bug != InjectedBug::branches_not_inherited) child.branches = parent.branches;
   child.lineage = {.ancestors = lineage.ancestors, .born = lineage.split_index};
   child.lineage.ancestors.push_back(parent.group);
@@ -56,7 +57,7 @@ Checkpoint checkpoint_of_child(const Checkpoint& parent, const RaftGroupOptions&
     });
     for (const store::PartitionState::Segment& segment : partition.state.segments) {
       records.put(StateTable::segments, state_key(id, segment.base_offset.value()),
-                  [&](std::vector<std::byte>& out) { encode_segment_value(segment, out); });
+                  [&](std::vector<std::byte>& out) { encode_segment_value(segment, child.level, out); });
     }
   }
   child.state = {.through = child.through, .tail = std::move(records.bytes())};

@@ -146,9 +146,11 @@ def copies_reject_changes_until_they_are_promoted(context: Context) -> None:
     check_changes_are_rejected(target)
     check_equal(listed(target), {"main": "following"}, "the mirrors")
 
+    mirror("alter", "--delete-delay", "2s")
     mirror.promote()
     check_equal(listed(target), {"main": "promoted"}, "the mirrors")
-    eventually(lambda: offsets_of(target, "brief", EARLIEST) == [10, 10], what="retention works after the promotion")
+    eventually(lambda: try_produce(target, "brief") == 0, what="the promoted topic accepts a record")
+    eventually(lambda: offsets_of(target, "brief", EARLIEST) == [11, 10], what="retention works after the promotion")
     mirror("delete")
     check_equal((listed(target), write(target, "orders", "local"), try_commit(target, "billing", "orders", {0: 21})), ({}, [20, 20], 0),
                 "the mirrors, a write and a commit after the deletion")
@@ -347,6 +349,7 @@ def a_forced_promotion_needs_no_source_and_skips_offsets(context: Context) -> No
     check_equal((listed(target), try_produce(target, "orders")), ({"main": "following"}, POLICY_VIOLATION), "the mirror and a write")
 
     check_equal(mirror("promote", "--force", "--yes", "--topic", "kept", "--keep", "--gap", "1000")["gap"], 1000, "the chosen gap")
+    mirror("alter", "--delete-delay", "2s")
     target[3].kill()
     report = mirror("promote", "--force", "--yes")
     check_equal((report["promoted"], report["gap"]), (True, 10_000_000), "the promotion with the default gap")

@@ -1,5 +1,7 @@
 """A mirror protects its copies from compaction that begins by mistake, and reports tombstones that it may have missed."""
 
+import time
+
 from harness import records as rec
 from harness.cases import Context, check_equal, eventually, test
 from harness.cluster import Cluster
@@ -25,7 +27,7 @@ def keys_of(cluster: Cluster, topic: str) -> list[bytes | None]:
 
 
 @test(timeout=400)
-def compaction_that_the_source_turns_on_waits_for_the_promotion(context: Context) -> None:
+def compaction_that_the_source_turns_on_waits_for_the_delay_even_after_the_promotion(context: Context) -> None:
     source, target = start(context)
     source.create_topic("mistake", 1, EAGER)
     source.create_topic("table", 1, EAGER | {"cleanup.policy": "compact"})
@@ -41,7 +43,10 @@ def compaction_that_the_source_turns_on_waits_for_the_promotion(context: Context
     mirror.await_ends("table", [8])
     eventually(lambda: len(keys_of(target, "table")) < 8, 60, what="the other copy is compacted")
     check_equal(len(keys_of(target, "mistake")), 8, "the records of the copy")
+    mirror("alter", "--delete-delay", "10s")
     mirror.promote()
+    time.sleep(1)
+    check_equal(len(keys_of(target, "mistake")), 8, "the records after the promotion")
     eventually(lambda: len(keys_of(target, "mistake")) < 8, 60, what="the promoted topic is compacted")
 
 

@@ -383,7 +383,7 @@ def a_cluster_that_is_larger_than_one_disk_is_backed_up_and_restored(context: Co
     take_backup(steps, old)
 
     primary.kill()
-    steps.words["YYYY-MM-DD"] = next((context.dir / "backups").iterdir()).name.removeprefix("escd-")
+    steps.words["YYYY-MM-DD-HHMMSS"] = next((context.dir / "backups").iterdir()).name.removeprefix("escd-")
     steps.step("YYYY-MM-DD")
     check_equal(backup.esctl.json("mirror", "status", "primary")["state"], "paused", "the state of the restored mirror")
     restored.install()

@@ -64,7 +64,7 @@ def a_dead_machine_is_replaced_and_a_restart_with_the_old_files_remembers_it(con
     # Not with another one down: one of two would be left.
     refused = esctl(context, cluster, "node", "remove", "--id", "1", code=1)
     check("not a majority" in refused, f"removing a second one: {refused}")
-    esctl(context, cluster, "node", "remove", "--id", "3")
+    esctl(context, cluster, "node", "remove", "--id", "3", "--reduce-replicas")
     eventually(lambda: sorted(listed(context, cluster)) == [1, 2], what="nodes after the removal")
     fourth = cluster.grow()
     fourth.spawn()
@@ -143,7 +143,7 @@ def a_leader_is_removed_from_a_cluster_without_traffic(context):
     controller = cluster.ask(lambda client: client.metadata(None)["controller_id"])
     leaving = cluster[next((n for n in leaders if n != controller), leaders[0])]
     started = time.monotonic()
-    esctl(context, cluster, "node", "remove", "--id", str(leaving.number), timeout=15)
+    esctl(context, cluster, "node", "remove", "--id", str(leaving.number), "--reduce-replicas", timeout=15)
     context.note(f"removed in {time.monotonic() - started:.2f} s")
     cluster.leaders("t", avoid=(leaving.number,))
     check_equal(cluster.produce("t", 0, [b"after"]), 0, "offset of the first event")

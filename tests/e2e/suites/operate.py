@@ -135,7 +135,7 @@ class Operator:
         for server in self.servers.up.values():
             server.machine.shell("systemctl stop escd && rm -rf /var/lib/escd")
         self.events = self.saved
-        self.own_words["YYYY-MM-DD"] = self.servers.up[1].machine.shell("ls /var/backups | sed -n 's/^escd-//p'").strip()
+        self.own_words["YYYY-MM-DD-HHMMSS"] = self.servers.up[1].machine.shell("ls /var/backups | sed -n 's/^escd-//p'").strip()
 
     def loses_the_data_of_one_server(self) -> None:
         self.start_fresh((1,))

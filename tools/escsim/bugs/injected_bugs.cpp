@@ -386,6 +386,20 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
            keep_a_diary(s);
            s.event_producers = 0;
          }},
+    {.name = "clock_step_expires",
+     .what = "retention deletes records when all clocks step forward",
+     .seeds = 200,
+     .apply =
+         [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::clock_step_expires); },
+     .sign = "was deleted after"},
+    {.name = "old_timestamps_expire",
+     .what = "retention deletes records with old timestamps right after their append",
+     .seeds = 200,
+     .apply =
+         [](shard::ShardOptions& options) {
+           switch_on(options, replica::InjectedBug::old_timestamps_expire);
+         },
+     .sign = "was deleted after"},
     {.name = "own_clock_judges",
      .what = "record timestamps are validated against the leader's clock alone",
      .seeds = 100,

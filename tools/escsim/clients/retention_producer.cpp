@@ -18,6 +18,12 @@ constexpr Nanos kLookEvery = 80 * kMillisecond;
 constexpr WallMs kLateMs = 3000;
 // docs/guarantees.md: "One wrong clock does not expire data early". The correct clocks drift by 500 ppm.
 constexpr WallMs kDriftMs = 100;
+constexpr WallMs kMonthMs = WallMs{30} * 24 * 3600 * 1000;
+
+// Below feature level 5, a restart loses the time of the append.
+bool sends_old_timestamps(const Scenario& scenario) {
+  return scenario.old_timestamps && !scenario.upgrades && !scenario.append_time;
+}
 
 }  // namespace
 
@@ -63,7 +69,8 @@ void RetentionProducer::write() {
   const Nanos now = loop_->now();
   value_.assign(static_cast<std::size_t>(prng_.between(1, 1500)), std::byte{7});
   wire::BatchBuilder builder(scratch_, {});
-  ESC_ASSERT(builder.append(loop_->wall_ms(), std::nullopt, ByteView(value_)));
+  ESC_ASSERT(builder.append(loop_->wall_ms() - (sends_old_timestamps(world_.scenario) ? kMonthMs : 0),
+                            std::nullopt, ByteView(value_)));
   send(0, builder.finish(), [this, now](const ByteView* body) {
     asking_ = false;
     on_written(now, body);
@@ -81,9 +88,12 @@ void RetentionProducer::on_written(Nanos sent, const ByteView* body) {
     return;
   }
   ++acknowledged_;
+  world_.has_expiring_records = true;
   const WallMs now_ms = loop_->wall_ms();
   const WallMs sent_ms = now_ms - (loop_->now() - sent) / kMillisecond;
-  entries_.push_back({result->base_offset, world_.scenario.append_time ? result->append_time : sent_ms});
+  // Records with old timestamps age from the log time of their append.
+  const WallMs created_ms = sends_old_timestamps(world_.scenario) ? sent_ms - kLateMs : sent_ms;
+  entries_.push_back({result->base_offset, world_.scenario.append_time ? result->append_time : created_ms});
   if (!world_.scenario.append_time) return;
   if (result->append_time < sent_ms - kLateMs || result->append_time > now_ms + kLateMs) {
     world_.model.fail(

@@ -360,6 +360,11 @@ void Faults::shift_wall() {
 void Faults::shift_by_days(Host& host) {
   constexpr WallMs kHour = 3'600'000;
   wrong_clock_ = &host;
+  // A Raft group that begins during a step sees the correction as a backward step, which delays expiry for an
+  // hour (docs/reference/failures.md, "Wrong clocks").
+  const bool may_step =
+      world_.scenario.clocks_step && !world_.scenario.append_time && world_.has_expiring_records;
+  if (may_step && prng_.chance(1, 2)) return step_clocks(host);
   wrong_by_ = prng_.between(2, 4000) * 24 * kHour * (prng_.chance(1, 3) ? -1 : 1);
   if (world_.scenario.expires_after > 0 && prng_.chance(1, 3)) wrong_by_ /= 24;
   world_.trace.event(host.name(), "its wall clock is wrong by {} hours", wrong_by_ / kHour);
@@ -367,9 +372,24 @@ void Faults::shift_by_days(Host& host) {
   later(prng_.between(200, 3000) * kMillisecond, &Faults::set_clock_right, host);
 }
 
+// A restart of all nodes may follow. Expiry then pauses only if the step exceeds an hour, and event ids last
+// only if it is shorter than their window of a day.
+void Faults::step_clocks(Host& host) {
+  all_wrong_ = true;
+  wrong_by_ = prng_.between(2, 12) * 3'600'000;
+  world_.trace.event("faults", "all wall clocks step forward by {} ms", wrong_by_);
+  for (const auto& each : hosts_) each->shift_wall(wrong_by_);
+  later(prng_.between(200, 3000) * kMillisecond, &Faults::set_clock_right, host);
+}
+
 void Faults::set_clock_right(Host& host) {
-  world_.trace.event(host.name(), "its wall clock is corrected");
-  host.shift_wall(-std::exchange(wrong_by_, 0));
+  for (const auto& each : hosts_) {
+    if (!all_wrong_ && each.get() != &host) continue;
+    world_.trace.event(each->name(), "its wall clock is corrected");
+    each->shift_wall(-wrong_by_);
+  }
+  wrong_by_ = 0;
+  all_wrong_ = false;
   later(kSecond, &Faults::trust_clock, host);
 }
 

@@ -67,6 +67,7 @@ class Faults {
   void shift_by_days(Host& host);
   void set_clock_right(Host& host);
   void trust_clock(Host& host);
+  void step_clocks(Host& host);
   void copy();
   // Every group has been heard of, or leads, since the last start: others know of that.
   [[nodiscard]] bool remembered(const Host& host) const;
@@ -116,6 +117,7 @@ class Faults {
   Stages stages_;
   Host* wrong_clock_ = nullptr;  // by days, or was so a moment ago
   WallMs wrong_by_ = 0;
+  bool all_wrong_ = false;
   Nanos cut_off_until_ = 0;  // some node was, or slept
 };
 

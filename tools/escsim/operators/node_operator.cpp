@@ -15,6 +15,7 @@ void call_alter_nodes(KafkaLink& link, std::int8_t action, std::uint32_t node, N
   const std::string address = sim::address_of(node);
   wire::AlterNodesRequest request;
   request.action = action;
+  request.reduces_replicas = true;
   request.node_id = static_cast<std::int32_t>(node);
   request.host = request.peer_host = address;
   request.port = kKafkaPort;

@@ -76,6 +76,7 @@ struct World {
   std::function<void(shard::Shard&, replica::RaftGroup&)> committed{};
   CatalogHistory catalogs{};
   CleanupChecks cleanup{model};
+  bool has_expiring_records = false;  // the retention producer has received an acknowledgment
 };
 
 class Host {

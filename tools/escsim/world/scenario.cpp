@@ -165,6 +165,9 @@ void choose_passing_time(Scenario& s, Prng prng) {
   s.append_time = prng.chance(1, 2);
   s.days_wrong = true;
   s.wall_every = prng.between(200, 900) * kMillisecond;
+  // An append time follows the majority of the clocks.
+  s.clocks_step = !s.append_time && prng.chance(1, 2);
+  s.old_timestamps = !s.append_time && prng.chance(1, 3);
   let_learners_catch_up(s, 1);
 }
 
@@ -520,7 +523,8 @@ std::string Scenario::describe() const {
       "full={} "
       "rot={} wall={} fuse={} replace={} down_max={} ambush=1/{}:{}ms operator={} renew={} topics={} "
       "rules={} unreadable={} wide={} grows={}ms forced={}ms upgrades={} forgets={} days={} copy={} "
-      "all_full={} frames_differ={} expires={}ms append_time={} start_renewal={}ms secured={} sever={}ms "
+      "all_full={} frames_differ={} expires={}ms append_time={} clocks_step={} old_timestamps={} "
+      "start_renewal={}ms secured={} sever={}ms "
       "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={} move={}ms "
       "splits={} balance_delay={}ms outage={} topic_factor={} long_cut={}ms cleanup_changes={} "
       "short_lived={}/{} limits: producers={} ids={} epochs={} expected={}{}",
@@ -534,11 +538,11 @@ std::string Scenario::describe() const {
       ms(replace_every), down_max, ambush_one_in, ms(ambush_delay_max), nodes_change, ms(renew_every),
       topic_changes, rule_changes, ms(unreadable_every), wide_requests, ms(grows_after), ms(forced_after),
       upgrades, forgets, days_wrong, ms(copy_every), ms(all_full_every), frames_differ, ms(expires_after),
-      append_time, ms(start_renewal), secured, ms(sever_every), jobs, rivals, output_partitions, output_ids,
-      output_compacted, fetch_sessions, racks, ms(move_every), splits, ms(balance_delay),
-      std::to_underlying(outage), raises_topic_factor ? 5 : 3, ms(long_cut_every), cleanup_changes,
-      short_lived_producers, changes_automatic_topic, producers_max, event_ids_max, epochs_max,
-      expected_batches_max,
+      append_time, clocks_step, old_timestamps, ms(start_renewal), secured, ms(sever_every), jobs, rivals,
+      output_partitions, output_ids, output_compacted, fetch_sessions, racks, ms(move_every), splits,
+      ms(balance_delay), std::to_underlying(outage), raises_topic_factor ? 5 : 3, ms(long_cut_every),
+      cleanup_changes, short_lived_producers, changes_automatic_topic, producers_max, event_ids_max,
+      epochs_max, expected_batches_max,
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

@@ -23,6 +23,7 @@ struct AlterNodesRequest {
   String peer_host{};
   std::int32_t peer_port = 0;
   String rack{};
+  bool reduces_replicas = false;  // confirms a removal that leaves fewer nodes than the replication factor
 
   static void describe(auto& field, auto& self) {
     field("action", self.action);
@@ -32,6 +33,9 @@ struct AlterNodesRequest {
     field("peer_host", self.peer_host);
     field("peer_port", self.peer_port);
     field("rack", self.rack);
+  }
+  static void describe_tagged(auto& field, auto& self) {
+    field(0, "reduces_replicas", self.reduces_replicas, {.since = 0});
   }
 };
 

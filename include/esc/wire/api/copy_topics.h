@@ -16,10 +16,12 @@ struct CopyTopicsRequest {
   struct Setting {
     String key{};
     String value{};
+    bool is_own = false;  // the source's topic does not inherit the value
 
     static void describe(auto& field, auto& self) {
       field("key", self.key);
       field("value", self.value);
+      field("is_own", self.is_own);
     }
   };
   struct Topic {

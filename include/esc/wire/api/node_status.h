@@ -135,6 +135,9 @@ struct NodeStatusResponse {
     std::int32_t split_from = -1;  // the parent, while the split that creates this Raft group is unfinished
     String move_reason{};          // empty unless the Raft group is moving
     std::int64_t move_ms = -1;     // the time since that move began
+    // The remaining time for which expiry ignores a jump of the clock across a restart, and that jump.
+    std::int64_t expiry_pause_ms = 0;
+    std::int64_t clock_jump_ms = 0;
 
     // Returns false for a Raft group that was added and still waits until every node has opened it, and for
     // a child that its split has yet to create.
@@ -182,6 +185,8 @@ struct NodeStatusResponse {
       field(12, "split_from", self.split_from, {.since = 0});
       field(13, "move_reason", self.move_reason, {.since = 0});
       field(14, "move_ms", self.move_ms, {.since = 0});
+      field(15, "expiry_pause_ms", self.expiry_pause_ms, {.since = 0});
+      field(16, "clock_jump_ms", self.clock_jump_ms, {.since = 0});
     }
   };
 
@@ -234,6 +239,19 @@ struct NodeStatusResponse {
     static void describe(auto& field, auto& self) {
       field("listener", self.listener);
       field("end_ms", self.end_ms);
+    }
+  };
+
+  // A topic from which this node, as a leader, will delete records that the operator may expect to stay.
+  struct DueDeletion {
+    String topic{};                   // empty if the client may not describe the topic
+    bool is_after_promotion = false;  // otherwise, the records arrived with old timestamps
+    std::int64_t in_ms = 0;
+
+    static void describe(auto& field, auto& self) {
+      field("topic", self.topic);
+      field("is_after_promotion", self.is_after_promotion);
+      field("in_ms", self.in_ms);
     }
   };
 
@@ -378,6 +396,9 @@ struct NodeStatusResponse {
   String balance_activity{};
   Array<String> balance_obstacles{};
   Array<TopicPlacement> topic_placements{};  // sorted; only existing topics that the client may describe
+  Array<DueDeletion> due_deletions{};        // the earliest ones of each core
+  // How many replicas each partition lacks because nodes were removed.
+  std::int32_t missing_replicas = 0;
   // The following fields belong to kSlowRequests.
   ErrorCode slow_error = ErrorCode::none;
   std::int64_t recorded_since_ms = 0;
@@ -449,6 +470,8 @@ struct NodeStatusResponse {
     field(44, "balance_activity", self.balance_activity, {.since = 0});
     field(45, "balance_obstacles", self.balance_obstacles, {.since = 0});
     field(46, "topic_placements", self.topic_placements, {.since = 0});
+    field(47, "due_deletions", self.due_deletions, {.since = 0});
+    field(48, "missing_replicas", self.missing_replicas, {.since = 0});
   }
 };
 
