@@ -267,10 +267,10 @@ def every_daily_action_has_its_line(context: Context) -> None:
     send(webs[0], "orders", [{"value": n} for n in range(10)], 0)
     for target, body in (("empty?before=4", {"execute": True}), ("empty", {"before": "abc", "execute": True})):
         check_equal(webs[0].ask("POST", f"/api/topics/orders/{target}", body).status, 400, f"{target} {body}")
-    would = webs[0].post("/api/topics/orders/empty", {"before": "4"})
+    would = webs[0].post("/api/topics/orders/empty", {"before": "4", "partitions": [0]})
     check_equal((would["executed"], would["events"]), (False, 4), "what would go")
     check_equal(webs[0].get("/api/topics/orders")["events"], 10, "nothing has gone yet")
-    webs[1].post("/api/topics/orders/empty", {"before": "4", "execute": True})
+    webs[1].post("/api/topics/orders/empty", {"before": "4", "partitions": [0], "execute": True})
     eventually(lambda: webs[0].get("/api/topics/orders")["events"] == 6, what="four events are gone")
     check("Nothing was changed" in succeeds(context, "topic", "delete-records", "orders", **at), "a preview")
     succeeds(context, "topic", "delete-records", "orders", "--execute", **at)
