@@ -106,6 +106,7 @@ void Coordinator::lost_leadership() {
   held_.clear();
   proposed_.clear();
   open_.clear();
+  connected_.clear();
   unconfirmed_.clear();
   confirmed_.clear();
 }
@@ -174,6 +175,7 @@ void Coordinator::forget_idle(WallMs log_ms) {
     if (proposed_.contains(record.id)) continue;
     Record nothing;
     nothing.id = record.id;
+    connected_.erase(hash_of(record.id));
     propose(std::move(nothing));
     if (++forgotten == kForgottenAtOnce) return;
   }

@@ -49,6 +49,7 @@ bool Coordinator::init(const Request& request, const Record* known) {
   if (known != nullptr && !known->open() && is_ending(*known) && waits) return false;
   Record next = known != nullptr ? *known : Record();
   if (!raise_epoch(next)) return false;
+  connected_[hash_of(request.id)] = request.connected;
   next.id = request.id;
   next.timeout_ms = request.timeout_ms;
   next.previous = {};  // the fenced producer must never receive the new epoch
@@ -90,9 +91,8 @@ bool Coordinator::add(const Request& request, const Record& known) {
     return false;
   if (!request.groups.empty()) {
     widen(known, request.groups);
-    Open& open = open_.at(request.id);
-    open.connected = std::max(open.connected.value_or(request.connected), request.connected);
-    open.partitions.insert(request.partitions.begin(), request.partitions.end());
+    note_connection(request);
+    open_.at(request.id).partitions.insert(request.partitions.begin(), request.partitions.end());
   }
   settled().answers.push_back({request.token});
   return true;
@@ -100,7 +100,8 @@ bool Coordinator::add(const Request& request, const Record& known) {
 
 bool Coordinator::end(const Request& request, const Record& known) {
   if (request.owner == known.owner && (known.open() || request.second_version)) {
-    if (is_late(request)) {
+    if (!request.second_version && note_connection(request) &&
+        options_.injected_bug != InjectedBug::late_end_taken) {
       ready_.answers.push_back({.token = request.token, .code = ErrorCode::not_coordinator, .hang_up = true});
       return true;
     }
@@ -124,13 +125,13 @@ bool Coordinator::end(const Request& request, const Record& known) {
   return respond(request, contradicts ? ErrorCode::invalid_txn_state : rejection_of(known, request.owner));
 }
 
-// Returns true if an EndTxn may belong to an earlier transaction. Before transaction version 2, the request
-// does not identify its transaction. A client that abandons a request also closes the connection, so a
-// request from an older connection may be stale. A new leader does not know the earlier connections and
-// trusts only those opened after its election.
-bool Coordinator::is_late(const Request& request) const {
-  if (request.second_version || options_.injected_bug == InjectedBug::late_end_taken) return false;
-  return request.connected < open_.at(request.id).connected.value_or(leading_since_);
+// Before transaction version 2, an EndTxn does not identify its transaction. A client that abandons a request
+// also closes the connection, so a request from an older connection may be stale. A new leader does not know
+// the earlier connections, and trusts only those opened after its election or used for InitProducerId.
+bool Coordinator::note_connection(const Request& request) {
+  Nanos& newest = connected_.try_emplace(hash_of(request.id), leading_since_).first->second;
+  newest = std::max(newest, request.connected);
+  return request.connected < newest;
 }
 
 }  // namespace esc::txn

@@ -280,6 +280,36 @@ TEST_F(Coordinating, an_end_from_an_older_connection_does_not_end_the_next_trans
   EXPECT_EQ(call(end(owner, Verdict::commit, false)).code, ErrorCode::none);
 }
 
+TEST_F(Coordinating, a_delayed_end_does_not_commit_a_transaction_that_a_delayed_add_has_opened) {
+  for (const bool elects : {false, true}) {
+    const Owner owner = call(init()).owner;
+    Request late_add = add(owner);
+    Request late_end = end(owner, Verdict::commit, false);
+    late_add.connected = late_end.connected = now;
+    pass(kSecond);
+    (void)call(add(owner));
+    EXPECT_EQ(call(end(owner, Verdict::abort, false)).code, ErrorCode::none);
+    if (elects) elect();
+    take();
+    confirm_ends();
+    (void)call(late_add);
+    EXPECT_TRUE(call(late_end).hang_up);
+    EXPECT_EQ(call(end(owner, Verdict::abort, false)).code, ErrorCode::none);
+    confirm_ends();
+  }
+}
+
+TEST_F(Coordinating, a_new_producer_may_use_a_connection_from_before_the_election) {
+  const auto on_old_connection = [this, opened = now](Request request) {
+    request.connected = opened;
+    return call(std::move(request));
+  };
+  elect();
+  const Owner owner = on_old_connection(init()).owner;
+  (void)on_old_connection(add(owner));
+  EXPECT_EQ(on_old_connection(end(owner, Verdict::commit, false)).code, ErrorCode::none);
+}
+
 TEST_F(Coordinating, nobody_writes_in_the_name_of_another_id) {
   const Owner owner = call(init()).owner;
   EXPECT_EQ(join(owner, true, kOther, "mine")->code, ErrorCode::invalid_producer_id_mapping);

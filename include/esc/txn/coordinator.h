@@ -149,9 +149,6 @@ class Coordinator {
   // The leader's volatile data about an open transaction.
   struct Open {
     Nanos deadline = 0;
-    // The time at which the producer opened its newest connection, among those that sent an add request for
-    // this transaction. is_late() distrusts EndTxn requests from older connections.
-    std::optional<Nanos> connected;
     std::set<PartitionId> partitions;
   };
   struct Unconfirmed {
@@ -175,8 +172,8 @@ class Coordinator {
   [[nodiscard]] bool renew(const Request& request, const Record& known);
   [[nodiscard]] bool add(const Request& request, const Record& known);
   [[nodiscard]] bool end(const Request& request, const Record& known);
-  // Returns true if an EndTxn request came on an old connection and may belong to an earlier transaction.
-  [[nodiscard]] bool is_late(const Request& request) const;
+  // Records the request's connection. Returns true if the producer may have used a newer one since.
+  bool note_connection(const Request& request);
   bool respond(const Request& request, wire::ErrorCode code, Owner owner = {});
 
   // The registration of participants and the delivery of decisions, defined in ends.cpp.
@@ -225,6 +222,9 @@ class Coordinator {
   Completion ready_;
   std::map<std::string, Proposed, std::less<>> proposed_;
   std::map<std::string, Open, std::less<>> open_;
+  // When the producer opened its newest connection, by hash_of() of the transactional id. An entry outlasts
+  // its transaction, because a delayed add request can open another one.
+  std::map<dedup::Id, Nanos> connected_;
   // The decisions that some participant has yet to confirm, keyed by producer id and End::number.
   std::map<std::pair<std::int64_t, std::uint64_t>, Unconfirmed> unconfirmed_;
   // The transactional ids whose stored records still list a decision that all participants have since
