@@ -187,16 +187,18 @@ std::uint32_t AdminQueue::reply_to_delayed(Nanos now, Index known) {
   return replied;
 }
 
-// Returns true if every node has applied the change or no longer has a lease from before it.
+// Returns true if every node has applied the change or no longer has a lease from before it. A removed node
+// can still be running with its last lease.
 bool AdminQueue::holds_everywhere(const AdminBatch& batch, Index known) const {
   const Nanos now = host_.env.clock.since_boot();
   if (now >= batch.revoked_at + CatalogLease::kOver) return true;
   if (batch.last_index > known) return false;
-  return std::ranges::all_of(catalog::listed_nodes(master_, host_.options), [&](const NodeRecord& node) {
-    const NodeId id = node.node;
+  const auto holds = [&](NodeId id) {
     return id == host_.options.node || catalog_progress_.knows(id, batch.last_index) ||
            leases_.are_over(id, batch.revoked_at, now);
-  });
+  };
+  return std::ranges::all_of(catalog::listed_nodes(master_, host_.options), holds, &NodeRecord::node) &&
+         std::ranges::all_of(master_.nodes().removed, holds);
 }
 
 // --- proposals -------------------------------------------------------------------------------------

@@ -3,6 +3,7 @@
 #include "esc/controller/catalog_lease.h"
 
 #include "esc/catalog/node_settings.h"
+#include "esc/wire/api/alter_nodes.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/delete_acls.h"
@@ -172,6 +173,20 @@ TEST_F(Revoking, is_answered_at_once_when_every_node_knows_it) {
     world.broker->on_service(RaftGroupId(0), node, {.kind = peer::kServiceCatalogKnown, .tag = 1'000'000},
                              {});
   world.turn_for(10 * kMillisecond);
+  EXPECT_TRUE(world.answered());
+}
+
+TEST_F(Revoking, waits_for_the_lease_of_a_removed_node) {
+  const wire::AlterNodesRequest removal{
+      .action = wire::AlterNodesRequest::kRemove, .node_id = 3, .reduces_replicas = true};
+  ASSERT_EQ(world.call<wire::AlterNodesResponse>(removal, 0).error_code, ErrorCode::none);
+  ASSERT_TRUE(world.turn_until([&] { return world.broker->context().cluster().nodes().size() == 2; }));
+  ask_to_delete();
+  world.broker->on_service(RaftGroupId(0), NodeId(2), {.kind = peer::kServiceCatalogKnown, .tag = 1'000'000},
+                           {});
+  world.turn_for(10 * kMillisecond);
+  EXPECT_FALSE(world.answered());
+  world.turn_for(controller::CatalogLease::kOver);
   EXPECT_TRUE(world.answered());
 }
 
