@@ -27,17 +27,12 @@ Status raise(const Options& options, std::int32_t groups, Deadline deadline) {
       server_error("cannot change the number of Raft groups", said.error_code, said.error_message));
 }
 
-// Returns true if `groups` Raft groups will have leaders without further action, but do not have them yet.
-bool groups_are_starting(const ClusterReport& report, std::int32_t groups) {
-  // The releases that report no core need a restart.
-  const auto can_open = [](const NodeReport& node) {
-    return node.answered() && !node.groups.empty() && node.told->message.groups[0].core >= 0;
-  };
-  const auto lacks_leaders = [groups](const NodeReport& node) {
+// Returns true if every node has seen a leader of each of `groups` Raft groups.
+bool have_leaders(const ClusterReport& report, std::int32_t groups) {
+  return std::ranges::all_of(report.nodes, [groups](const NodeReport& node) {
     return std::ranges::count_if(node.groups,
-                                 [](const GroupReport& group) { return group.elected_ms >= 0; }) < groups;
-  };
-  return std::ranges::all_of(report.nodes, can_open) && std::ranges::any_of(report.nodes, lacks_leaders);
+                                 [](const GroupReport& group) { return group.elected_ms >= 0; }) >= groups;
+  });
 }
 
 void print_json(const ClusterReport& report) {
@@ -67,14 +62,17 @@ void print_text(const ClusterReport& report) {
 }  // namespace
 
 Status cluster_groups(const Options& options, std::int32_t groups) {
-  const Deadline deadline = options.deadline();
-  if (groups > 0) {
+  auto report = report_cluster(options.addresses(), options.deadline());
+  if (report && groups > 0) {
+    // New Raft groups wait for all nodes. A node that is up now may respond slowly while it opens them.
+    const bool all_are_up = std::ranges::all_of(report->nodes, &NodeReport::answered);
+    const Deadline deadline = options.deadline();
     if (Status raised = raise(options, groups, deadline); !raised) return raised;
-  }
-  auto report = report_cluster(options.addresses(), deadline);
-  while (report && groups_are_starting(*report, groups) && std::chrono::steady_clock::now() < deadline) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    report = report_cluster(options.addresses(), options.deadline());
+    do {
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+      report = report_cluster(options.addresses(), options.deadline());
+    } while (all_are_up && report && !have_leaders(*report, groups) &&
+             std::chrono::steady_clock::now() < deadline);
   }
   if (!report) return std::unexpected(report.error());
   options.output == Output::json ? print_json(*report) : print_text(*report);
