@@ -5,15 +5,19 @@ project('eventstreamcore', 'cpp',
   default_options: ['cpp_std=none', 'warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false'])
 
 compiler = meson.get_compiler('cpp')
+# The cross build for arm64 is exempt, because Debian 12 has only a cross compiler of GCC 12.
+if not meson.is_cross_build() and compiler.get_define('_GLIBCXX_RELEASE', prefix: '#include <version>').version_compare('<16')
+  error('escd needs GCC 16 or newer, but the compiler uses an older C++ library. Put the g++ of GCC 16 first in PATH.')
+endif
 # Meson 1.0 (Debian 12) has no name for C++23 yet, so the flag is given by hand.
 add_project_arguments(
   ['-std=c++23'] + compiler.get_supported_arguments('-Wconversion', '-Wshadow', '-Wno-interference-size', '-Wno-missing-field-initializers', '-fno-omit-frame-pointer'),
   language: 'cpp')
-# g++ 12 sees an overflow inside fmt that is not there, once everything is inlined across files.
-add_project_link_arguments(compiler.get_supported_link_arguments('-Wno-stringop-overflow'), language: 'cpp')
+# With link-time optimization, g++ reports overflows in fmt and std::string that cannot happen. The compile steps keep these checks.
+add_project_link_arguments(compiler.get_supported_link_arguments('-Wno-stringop-overflow', '-Wno-stringop-overread'), language: 'cpp')
 if compiler.get_id() == 'clang'
-  # As g++ understands -Wconversion; and std::stable_sort of libstdc++ 12 uses what it deprecates.
-  add_project_arguments('-Wno-sign-conversion', '-Wno-deprecated-declarations', language: 'cpp')
+  # As g++ understands -Wconversion.
+  add_project_arguments('-Wno-sign-conversion', language: 'cpp')
 endif
 if get_option('unity') == 'on'
   # A module that is one file includes its sources by their whole paths. No program tells where it was built, and so
@@ -22,6 +26,7 @@ if get_option('unity') == 'on'
 endif
 add_project_arguments('-DESC_VERSION="' + meson.project_version() + '"', language: 'cpp')
 
+python = find_program('python3', version: '>=3.15')
 include = include_directories('include')
 threads = dependency('threads')
 dep_isal = dependency('libisal')
@@ -29,7 +34,7 @@ dep_uring = dependency('liburing')
 dep_hwloc = dependency('hwloc')
 dep_jemalloc = dependency('jemalloc')
 fmt_headers = dependency('fmt').partial_dependency(compile_args: true, includes: true)  # src/base makes dep_fmt from them
-dep_toml = dependency('tomlplusplus')
+dep_toml = dependency('tomlplusplus').partial_dependency(includes: true)  # headers only, so that no exception crosses a shared library
 dep_cli11 = dependency('CLI11')
 dep_boost = dependency('boost', version: '>=1.74')  # headers: Beast and Asio
 dep_json = dependency('nlohmann_json')  # headers only
@@ -43,7 +48,8 @@ dep_re2 = dependency('re2', static: true)  # another library in each Debian: ins
 dep_snappy = compiler.find_library('snappy')
 dep_gtest = dependency('gtest_main')
 dep_gtest_nomain = dependency('gtest')
-dep_benchmark = dependency('benchmark')
+dep_benchmark = declare_dependency(dependencies: dependency('benchmark'),  # its macros use __COUNTER__
+                                   compile_args: compiler.get_supported_arguments('-Wno-c2y-extensions'))
 
 sanitized = get_option('b_sanitize') != 'none'
 # Instrumented templates (GoogleTest's macros, Beast, fmt) are slow to optimise, so sanitizer builds optimise little test code.
@@ -113,12 +119,19 @@ subdir('tools')
 subdir('perf')
 subdir('tests')
 
+# The installed programs contain the C++ library, because servers have an older one. Shared libraries cannot see this copy, and use the system's.
+own_runtime = ['-static-libstdc++', '-Wl,--exclude-libs,libstdc++.a']
+if not get_option('debug')
+  own_runtime += '-Wl,--strip-debug'  # the library may bring megabytes of debug information
+endif
+installed = {'install': true, 'link_args': sanitized ? [] : own_runtime}
+
 # The programs sit at the top of the build directory.
-executable('escd', escd_sources, dependencies: [libraries['app']] + allocator, install: true)
+executable('escd', escd_sources, dependencies: [libraries['app']] + allocator, kwargs: installed)
 executable('esctl', esctl_sources,
            dependencies: [libraries['client'], libraries['flight'], libraries['json'], libraries['wal'], build_commit, dep_cli11, dep_fmt, dep_re2, threads],
-           override_options: off_data_path, install: true)
+           override_options: off_data_path, kwargs: installed)
 executable('esc-bench', esc_bench_main, dependencies: [esc_bench_library, build_commit, dep_cli11],
-           override_options: off_data_path, install: true)
+           override_options: off_data_path, kwargs: installed)
 
 executable('escsim', escsim_sources, dependencies: [escsim_library, dep_cli11] + allocator, override_options: off_data_path)

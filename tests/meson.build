@@ -93,7 +93,7 @@ test('failover-scripts', test_failover, args: '--gtest_filter=ReplicaMoveScript.
 test('failover-splits', test_failover, args: '--gtest_filter=RaftGroupSplit.*', protocol: 'gtest', suite: 'slow', timeout: 300)
 alias_target('unit-tests', unit_tests + [side_thread, model, test_esctl, test_failover, test_bench])
 # The console's pages: src/console/test.
-test('console', find_program('python3'), args: [files('console/run.py'), console_directory],
+test('console', python, args: [files('console/run.py'), console_directory],
      depends: console_pack, suite: 'unit', timeout: 300)
 subdir('e2e')
 subdir('fuzz')

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Every C++ file is as clang-format leaves it. `--fix` formats instead of complaining.
 
-Exit code 0 fine, 1 unformatted files, 77 (skipped) when clang-format 19 is not installed.
+Exit code 0 fine, 1 unformatted files, 77 (skipped) when clang-format 22 is not installed.
 """
 
 import shutil
@@ -14,9 +14,9 @@ DIRECTORIES = ("include", "src", "tests", "tools", "perf", "sim")
 
 
 def main():
-    formatter = shutil.which("clang-format-19")
+    formatter = shutil.which("clang-format-22")
     if formatter is None:
-        print("clang-format-19 is not installed: tools/install_deps installs it")
+        print("clang-format-22 is not installed: tools/install_deps installs it")
         return 77
     files = [str(path) for directory in DIRECTORIES for path in sorted((ROOT / directory).rglob("*"))
              if path.suffix in (".h", ".cpp") and "node_modules" not in path.parts]

@@ -24,7 +24,7 @@ from check_results import one
 from check_run import CACHE, JOBS, LOGS, ROOT, Outcome, Runner
 from reworded import reworded_files
 
-TIDY = "clang-tidy-19"
+TIDY = "clang-tidy-22"
 BUILD = ROOT / "build" / "tidy"
 PASSED = CACHE / "tidy"
 CRITICAL = ["src/raft/*.cpp", "src/wal/*.cpp", "src/ring/*.cpp", "src/logfmt/*.cpp", "src/io/*.cpp", "src/store/*.cpp", "src/replica/**/*.cpp"]

@@ -30,5 +30,4 @@ esctl_sources += files(
 
 subdir('escsim')
 
-python = find_program('python3')
 subdir('package')

@@ -18,4 +18,4 @@ module_sources = [config_profiles] + files(
 module_needs = ['base', 'topo', 'obs', 'auth', 'catalog', 'io', 'dpdk', 'host', 'client', 'tls', 'replica', 'ops', 'oauth', 'monitor', 'mirror', 'http', 'shard']
 module_deps = [build_commit, dep_fmt, dep_toml, dep_cli11]
 module_options = off_data_path
-escd_sources = files('main.cpp', 'no_bug_injection.cpp', 'old_libstdcxx.cpp')
+escd_sources = files('main.cpp', 'no_bug_injection.cpp')

@@ -35,13 +35,11 @@ namespace esc::broker {
 
 // The components that the callback of a call may name (call.h). The link fails if a callback names another
 // one.
-#define ESC_COMPONENT(Component, expression) \
-  template <>                                \
-  struct Broker::Find<Component> {           \
-    static Component& in(Broker& broker) {   \
-      return expression;                     \
-    }                                        \
-  };                                         \
+#define ESC_COMPONENT(Component, expression)                    \
+  template <>                                                   \
+  struct Broker::Find<Component> {                              \
+    static Component& in(Broker& broker) { return expression; } \
+  };                                                            \
   template Component& component_of<Component>(Broker&)
 
 template <class Component>

@@ -303,7 +303,7 @@ void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
   if (checking_) return;
   if (nobody_counts_ == leaving->node) {
     NodeList rest = master.nodes();
-    std::erase_if(rest.nodes, &NodeRecord::leaving);
+    std::erase_if(rest.nodes, [](const NodeRecord& node) { return node.leaving; });
     rest.removed.push_back(leaving->node);
     std::ranges::sort(rest.removed);
     Index index;

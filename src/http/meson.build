@@ -1,7 +1,7 @@
 # Builds src/console with Node.js and embeds it in the program. Without Node.js, a placeholder page is embedded.
 console_directory = get_option('console_directory') == '' ? meson.current_build_dir() / 'console' : get_option('console_directory')
 console_pack = custom_target('console', output: 'console_files.cpp', depfile: 'console_files.d',
-  command: [find_program('python3'), files('pack_console.py'), '@OUTPUT@', '@DEPFILE@', meson.project_source_root() / 'src/console', console_directory])
+  command: [python, files('pack_console.py'), '@OUTPUT@', '@DEPFILE@', meson.project_source_root() / 'src/console', console_directory])
 module_sources = files('auth/caller_permissions.cpp', 'auth/client_address.cpp', 'auth/authenticator.cpp', 'auth/guard.cpp', 'auth/session.cpp',
   'auth/single_sign_on.cpp', 'auth/token_validation.cpp',
   'auth/monitoring_access.cpp', 'call.cpp', 'console/api_attention.cpp', 'console/api_events.cpp', 'console/api_group_changes.cpp', 'console/api_groups.cpp',

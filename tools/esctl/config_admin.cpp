@@ -156,8 +156,7 @@ void print_settings(const Options& options, bool all, const std::vector<ShownSet
     fmt::print("No dynamic settings are set.\n");
     return;
   }
-  Table table(all ? std::vector<Table::Column>{{"SETTING"}, {"NODE"}, {"VALUE"}, {"SOURCE"}}
-                  : std::vector<Table::Column>{{"SETTING"}, {"NODE"}, {"VALUE"}, {"STATIC VALUE"}});
+  Table table({{"SETTING"}, {"NODE"}, {"VALUE"}, {all ? "SOURCE" : "STATIC VALUE"}});
   for (const ShownSetting& setting : settings) {
     table.add({setting.name, setting.node < 0 ? "all" : std::to_string(setting.node), setting.value,
                all ? source_text(setting.source) : setting.file});

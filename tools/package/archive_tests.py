@@ -43,7 +43,7 @@ def test_archive_symbols() -> None:
         missing = list(missing_requirements(file, {library.name for library in libraries}))
         assert not missing, f"{file.name} needs {missing}, which RHEL 9 lacks; objdump -T names the symbols"
     # Debian 12's own libstdc++ shows that the check can fail.
-    assert "GLIBC_2.36" in missing_requirements(Path(output("g++", "-print-file-name=libstdc++.so.6").strip()), set())
+    assert "GLIBC_2.36" in missing_requirements(next(Path("/usr/lib").glob("*/libstdc++.so.6.0.30")), set())
     assert "libjemalloc.so.2" in missing_requirements(unpacked / "bin" / "escd", set())
     assert (unpacked / "share/doc/escd/libraries/libjemalloc2.copyright").exists()
     shutil.rmtree(unpacked)

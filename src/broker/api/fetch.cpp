@@ -472,7 +472,7 @@ bool give_reads(Request& request, FetchState& state) {
   for (const FetchCall& call : state.parts) count += reads_of(call);
   state.reads = request.memory.allocate<FetchRead>(count);
   if (state.reads.size() < count) return false;
-  for (std::size_t at = 0; FetchCall & call : state.parts) {
+  for (std::size_t at = 0; FetchCall& call : state.parts) {
     call.reads = state.reads.subspan(at, reads_of(call));
     at += call.reads.size();
   }
