@@ -17,7 +17,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-NODE_MIN = 18
+NODE_MIN = 26
 TYPES = {".html": "text/html; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8",
          ".svg": "image/svg+xml", ".woff2": "font/woff2"}
 APOLOGY = """<!doctype html>
@@ -25,7 +25,7 @@ APOLOGY = """<!doctype html>
 <h1>This server was built without its console</h1>
 <p>{why}</p>
 <p>All other features are available: <a href="/metrics">metrics</a>, <a href="/api/state">the cluster status</a>, the REST API, and
-the program <code>esctl</code>. To include the console, install <code>nodejs</code> ({node} or newer) and <code>npm</code>, and build again.</p>
+the program <code>esctl</code>. To include the console, install Node.js {node} or newer with <code>npm</code>, and build again.</p>
 </html>
 """
 
