@@ -150,7 +150,7 @@ class Writers:
                 raise RuntimeError(f"{sum(each <= 0 for each in times):,} of {WRITERS:,} clients cannot write after {PATIENCE_S} s")
             time.sleep(0.05)
 
-    def __enter__(self) -> "Writers":
+    def __enter__(self) -> Writers:
         for thread in self.threads:
             thread.start()
         return self

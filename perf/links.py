@@ -100,7 +100,7 @@ def show(title: str, rounds: list[Round], load: str, columns: dict[str, str], co
         ratio = statistics.median(each[way][load][compared] / each[ways[0]][load][compared] for each in rounds)
         rows.append([way, *(number(statistics.median(each[way][load][name] for each in rounds)) for name in columns), f"{ratio:.2f}"])
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    print("", *("  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:], widths[1:])]) for row in rows), sep="\n")
+    print("", *("  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:], widths[1:], strict=True)]) for row in rows), sep="\n")
 
 
 def compare_links(options: argparse.Namespace, run: RunLoad) -> None:

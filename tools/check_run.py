@@ -38,7 +38,7 @@ class Outcome:
         self.failed += 1
         self.notes.append(note)
 
-    def __add__(self, other: "Outcome") -> "Outcome":
+    def __add__(self, other: Outcome) -> Outcome:
         return Outcome(self.passed + other.passed, self.failed + other.failed, self.skipped + other.skipped, self.notes + other.notes)
 
 
@@ -46,7 +46,7 @@ class Outcome:
 class Step:
     name: str
     what: str
-    run: Callable[["Runner"], Outcome]
+    run: Callable[[Runner], Outcome]
     advice: str                   # what to do when it fails
     minutes: float                # at most, on two processors that do nothing else
     needs: tuple[str, ...] = ()   # steps whose failure makes this one pointless
@@ -116,7 +116,7 @@ class Runner:
                 break
         return outcome
 
-    def has_ended(self, process: "subprocess.Popen[bytes]") -> bool:
+    def has_ended(self, process: subprocess.Popen[bytes]) -> bool:
         """Adds its processor time, and that of all it has waited for."""
         pid, status, usage = os.wait4(process.pid, os.WNOHANG)
         if pid:
@@ -125,7 +125,7 @@ class Runner:
                 self.processor += usage.ru_utime + usage.ru_stime
         return bool(pid)
 
-    def end_session(self, process: "subprocess.Popen[bytes]") -> None:
+    def end_session(self, process: subprocess.Popen[bytes]) -> None:
         """It began a session of its own: nobody else's processes are in it."""
         for end, patience in ((signal.SIGTERM, 10.0), (signal.SIGKILL, 60.0)):
             os.killpg(process.pid, end)
@@ -229,7 +229,7 @@ class Schedule:
         except Exception as error:   # a broken step must not hide the results of the others
             return Outcome(failed=1, notes=[f"{type(error).__name__}: {error}"])
 
-    def finish(self, future: "futures.Future[Outcome]") -> None:
+    def finish(self, future: futures.Future[Outcome]) -> None:
         step, runner = self.running.pop(future)
         outcome, seconds = future.result(), time.monotonic() - runner.began
         self.results[step.name] = Result(outcome, seconds, runner.processor, step.budget)

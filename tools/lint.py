@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Lints Python (ruff, mypy), JavaScript and TypeScript (eslint, tsc) and Go (gofmt, go vet) with tools that tools/pinned.py installs.
 
 Files in tools/unlinted.txt are older than this rule and may break it. Whoever mends one takes it off the list, which
@@ -78,7 +78,7 @@ def go_complaints() -> Iterator[str]:
 
 
 def main() -> int:
-    pinned.install_all(["eslint", "console", "java-loads"])  # javac checks the load programs with -Xlint -Werror
+    pinned.install_all(["python", "eslint", "console", "java-loads"])  # javac checks the load programs with -Xlint -Werror
     older = set(LIST.read_text().split())
     by_file: dict[str, list[str]] = defaultdict(list)
     for name, complaint in complaints():

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Installs tools and Kafka clients of pinned versions into build/pinned, nothing anywhere else.
 
   tools/pinned.py [python|node|eslint|console|go|java|java:VERSION|kafka-tools|proxies|traefik|keycloak|framework:kafka|framework:flink|kafka]...
@@ -14,6 +14,7 @@ import fcntl
 import hashlib
 import os
 import shutil
+import site
 import subprocess
 import sys
 import zipfile
@@ -27,6 +28,7 @@ E2E = ROOT / "tests" / "e2e"
 PERF = ROOT / "perf"
 CONSOLE = ROOT / "src" / "console"
 ALL = ("python", "node", "eslint", "console", "go", "java", "java:3.9.1", "kafka-tools", "proxies")
+JAVAC = ("javac", "--release", "25")
 TRAEFIK = "traefik=3.6"
 KEYCLOAK = "org.keycloak:keycloak-quarkus-dist:26.7.3:tar.gz"
 
@@ -42,7 +44,7 @@ def environment() -> dict[str, str]:
 
 def run(*command: str | Path, cwd: Path = ROOT) -> None:
     if shutil.which(command[0], path=environment()["PATH"]) is None:
-        raise Unavailable(f"{command[0]} is not installed: tools/install_deps installs it")
+        raise Unavailable(f"{command[0]} is not installed; docs/development.md lists the required tools")
     done = subprocess.run(command, cwd=cwd, env=environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         print(done.stdout, done.stderr, sep="\n", file=sys.stderr)
@@ -51,7 +53,7 @@ def run(*command: str | Path, cwd: Path = ROOT) -> None:
 
 
 def install_python(directory: Path) -> None:
-    run("/usr/bin/python3", "-m", "venv", directory)
+    run(sys.executable, "-m", "venv", directory)
     run(directory / "bin" / "pip", "install", "--quiet", "--no-compile", "--requirement", ROOT / "tools" / "requirements.txt")
 
 
@@ -90,23 +92,23 @@ def install_java(directory: Path, version: str) -> None:
     """Client.java, TimeOut.java and Transact.java are for older clients, too."""
     install_client_jars(E2E / "java" / "pom.xml", directory, *([f"-Dkafka.version={version}"] if version else []))
     programs = [E2E / "java" / name for name in ("Client.java", "TimeOut.java", "Transact.java")] if version else (E2E / "java").glob("*.java")
-    run("javac", "-cp", f"{directory}/*", "-d", directory, *programs)
+    run(*JAVAC, "-cp", f"{directory}/*", "-d", directory, *programs)
 
 
 def install_framework(directory: Path, source: Path) -> None:
     install_jars(source / "pom.xml", directory)
-    run("javac", "-cp", f"{directory}/*", "-d", directory, *source.glob("*.java"))
+    run(*JAVAC, "-cp", f"{directory}/*", "-d", directory, *source.glob("*.java"))
 
 
 def install_java_loads(directory: Path) -> None:
     install("java")
-    run("javac", "-Xlint:all,-path", "-Werror", "-cp", f"{PINNED / 'java'}/*", "-d", directory, *(PERF / "java").glob("*.java"))
+    run(*JAVAC, "-Xlint:all,-path", "-Werror", "-cp", f"{PINNED / 'java'}/*", "-d", directory, *(PERF / "java").glob("*.java"))
 
 
 def install_librdkafka_load(directory: Path) -> None:
     """The program is always optimized, whichever build of escd it measures."""
     directory.mkdir()
-    run("g++", "-std=c++20", "-O2", "-pthread", "-o", directory / "load", PERF / "rdkafka_load.cpp", "-lrdkafka")
+    run("g++", "-std=c++23", "-O2", "-pthread", "-o", directory / "load", PERF / "rdkafka_load.cpp", "-lrdkafka")
 
 
 def install_nats(directory: Path) -> None:
@@ -145,7 +147,7 @@ def files_of(*names: Path) -> Iterable[Path]:
 def install(what: str) -> None:
     kind, _, version = what.partition(":")
     actions: dict[str, tuple[Callable[[Path], None], list[Path]]] = {
-        "python": (install_python, [ROOT / "tools" / "requirements.txt"]),
+        "python": (install_python, [ROOT / "tools" / "requirements.txt", ROOT / ".python-version"]),
         "node": (lambda directory: install_node(directory, E2E / "node"), [E2E / "node"]),
         "eslint": (lambda directory: install_node(directory, ROOT / "tools" / "eslint"), [ROOT / "tools" / "eslint"]),
         "console": (lambda directory: install_packages(directory, CONSOLE), [CONSOLE / "package.json", CONSOLE / "package-lock.json"]),
@@ -168,8 +170,6 @@ def install(what: str) -> None:
     stamp = directory / ".installed"
     if stamp.exists() and stamp.read_text() == digest:
         return
-    if kind in ("node", "eslint", "console", "go", "nats"):  # their tools are in there
-        install("python")
     shutil.rmtree(directory, ignore_errors=True)
     act(directory)
     stamp.write_text(digest)
@@ -181,6 +181,12 @@ def install_all(names: Iterable[str]) -> None:
         fcntl.flock(lock, fcntl.LOCK_EX)  # tests that run side by side need the same
         for what in names:
             install(what)
+
+
+def use_python_packages() -> None:
+    """Lets this process import the packages of tools/requirements.txt."""
+    install_all(["python"])
+    site.addsitedir(str(next((PYTHON / "lib").glob("python3*/site-packages"))))
 
 
 def main() -> int:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Unpacks Debian's arm64 libraries into build/arm64-roots, and prints the path of a Meson cross file for them."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests build/arm64 in QEMU with Debian's arm64 kernels, and compares it with build/release on this x86-64 machine.
 
 The last line is 'N passed, N failed, N skipped', and the exit code is 1 if a test failed.

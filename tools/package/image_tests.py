@@ -9,9 +9,9 @@ from contextlib import ExitStack
 from functools import cache, partial
 from typing import Any
 
-import yaml
 from archive_tests import built_archive
-from machine import ROOT, bare_root
+from machine import ROOT, Unavailable, bare_root
+from pinned import use_python_packages
 from podman import Podman, eventually, own_podman
 
 CONTAINER = ROOT / "tools" / "container"
@@ -26,7 +26,8 @@ def podman_with_base() -> Podman:
     stack = ExitStack()
     atexit.register(stack.close)
     podman = stack.enter_context(own_podman())
-    importing = f'tar --create -C "$0" . | podman import --quiet --change "ENV NODE_EXTRA_CA_CERTS={SITE_CAS}" - base'
+    trust = " ".join(f'--change "ENV {name}={SITE_CAS}"' for name in ("NODE_EXTRA_CA_CERTS", "MAMBA_SSL_VERIFY"))
+    importing = f'tar --create -C "$0" . | podman import --quiet {trust} - base'
     podman.on_host("sh", "-c", importing, bare_root("bookworm-base", "bookworm", ["apt"]))
     return podman
 
@@ -92,7 +93,11 @@ def test_image() -> None:
 
 def test_image_from_source() -> None:
     """This test compiles without a cache, so only tools/check --long runs it."""
-    podman = build_image("compiled", f"--volume=/etc/ssl/certs/ca-certificates.crt:{SITE_CAS}:ro")
+    if not (micromamba := shutil.which("micromamba")):
+        raise Unavailable("micromamba is not installed")
+    importing = 'tar --create --dereference --transform "s,.*,bin/micromamba," "$0" | podman import --quiet - micromamba'
+    podman_with_base().on_host("sh", "-c", importing, micromamba)
+    podman = build_image("compiled", "--build-arg=MICROMAMBA=localhost/micromamba", f"--volume=/etc/ssl/certs/ca-certificates.crt:{SITE_CAS}:ro")
     with podman.containers():
         use_single_node(podman, "compiled")
 
@@ -157,6 +162,8 @@ def environment_of_pod(container: dict[str, Any], ordinal: int) -> dict[str, str
 def test_stateful_set() -> None:
     """Containers with the names, variables, user and probes of the StatefulSet's pods form a cluster. No Kubernetes is involved."""
     podman = podman_with_image()
+    use_python_packages()
+    import yaml
     workload = next(each for each in yaml.safe_load_all((CONTAINER / "kubernetes.yaml").read_text()) if each["kind"] == "StatefulSet")
     spec = workload["spec"]
     pod = spec["template"]["spec"]

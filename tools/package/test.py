@@ -1,6 +1,6 @@
-#!/usr/bin/python3
-"""Installs the Debian package in bare roots of Debian 12 and 13, and uses it there as an operator does. "console" builds the
-console there with the Node.js of Debian 12. The other tests cover the portable archive and the container image.
+#!/usr/bin/env python3
+"""Installs the Debian package in bare roots of Debian 12 and 13, and uses it there as an operator does. "console" builds
+without Node.js. The other tests cover the portable archive and the container image.
 
   tools/package/test.py [bookworm|trixie|console|manuals|archive-symbols|archive-service|image|image-confined|compose|stateful-set]...
                                                   everything without arguments

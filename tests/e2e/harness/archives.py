@@ -54,7 +54,7 @@ class ArchiveCluster(Cluster):
         for node in self.nodes:
             self.configure(node)
 
-    def start(self, timeout: int = 30) -> "ArchiveCluster":
+    def start(self, timeout: int = 30) -> ArchiveCluster:
         """Also waits until the nodes have replaced the addresses of an archive's node list."""
         super().start(timeout)
 

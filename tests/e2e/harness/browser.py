@@ -1,7 +1,6 @@
 """A browser as people have it: Chromium from where it is installed, driven by Playwright."""
 
 import shutil
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -20,7 +19,6 @@ def browser() -> Iterator[Any]:
     program = next(filter(None, map(shutil.which, NAMES)), None)
     if program is None:
         raise Skip("there is no Chromium: tools/install_deps installs it")
-    sys.path.append(str(next((install("python") / "lib").glob("python3*/site-packages"))))
     from playwright.sync_api import sync_playwright
     with sync_playwright() as playwright:
         running = playwright.chromium.launch(executable_path=program, args=QUIET)

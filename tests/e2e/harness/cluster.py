@@ -8,7 +8,7 @@ import signal
 import time
 
 from . import records as rec
-from .cases import Skip, check, check_equal, eventually
+from .cases import check, check_equal, eventually
 from .patience import Patience
 from .protocol import ProtocolError
 from .server import Escd, free_ports
@@ -381,10 +381,6 @@ class Load:
 
     def __init__(self, cluster, topic="load", partitions=3, rate=1500, retries=False, settings=None,
                  bootstrap=None):
-        try:
-            import confluent_kafka  # noqa: F401
-        except ImportError:
-            raise Skip("python3-confluent-kafka is not installed") from None
         self.cluster, self.topic, self.partitions = cluster, topic, partitions
         self.path = str(cluster.context.dir / f"acks-{topic}")
         self.acknowledged = [{} for _ in range(partitions)]  # offset -> sequence

@@ -112,7 +112,7 @@ class KafkaCluster(Cluster):
         format_storage(broker.java, broker.config, settings | (more or {}),
                        *(f"--add-scram=SCRAM-SHA-512=[name={name},password={password}]" for name, password in passwords.items()))
 
-    def start(self, timeout: int = 180) -> "KafkaCluster":
+    def start(self, timeout: int = 180) -> KafkaCluster:
         self[1].start(timeout=timeout)
         eventually(lambda: brokers_known_at(self[1].port) == 1, timeout, 0.2, "the broker is registered")
         return self

@@ -43,7 +43,7 @@ class Servers:
         machine.output("ip", "link", "add", "br0", "type", "bridge")
         machine.output("ip", "link", "set", "br0", "up")
 
-    def start(self, number: int) -> "Server":
+    def start(self, number: int) -> Server:
         """A new one, or one that was switched off, as it was."""
         self.up[number] = Server(self, number)
         return self.up[number]

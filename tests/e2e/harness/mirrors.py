@@ -194,7 +194,7 @@ class Mirror:
     def __init__(self, source: Cluster, target: Site, name: str = "main") -> None:
         self.source, self.target, self.name = source, target, name
 
-    def create(self, *options: str, address: str = "") -> "Mirror":
+    def create(self, *options: str, address: str = "") -> Mirror:
         self.created = self("create", "--from", address or self.source.bootstrap, "--open", *options)
         return self
 

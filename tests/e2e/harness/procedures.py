@@ -54,7 +54,7 @@ class SecuredSite(Site):
                        f"listen = '{self.addresses[node.number - 1]}'\nadvertise = {{ {advertised} }}\ntls = true\nrequire_authentication = true\n"
                        f"[tls]\ncertificate_file = '{self.certificates}/leaf.chain'\nkey_file = '{self.certificates}/leaf.key'\n")
 
-    def install(self) -> "SecuredSite":
+    def install(self) -> SecuredSite:
         """Starts the new cluster, and creates its first administrator."""
         self.start(90)
         command = [str(self.context.esctl), "user", "--socket", self[1].own_socket, "create", "admin", "--administrator"]

@@ -88,8 +88,8 @@ def compress(codec, data):
         import lz4.frame
         return lz4.frame.compress(data)
     if codec == "zstd":
-        import zstandard
-        return zstandard.ZstdCompressor().compress(data)
+        from compression import zstd
+        return zstd.compress(data)
     return data
 
 
@@ -114,8 +114,8 @@ def decompress(codec, data):
         import lz4.frame
         return lz4.frame.decompress(data)
     if codec == "zstd":
-        import zstandard
-        return zstandard.ZstdDecompressor().decompressobj().decompress(data)
+        from compression import zstd
+        return zstd.decompress(data)
     return data
 
 

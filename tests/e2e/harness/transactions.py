@@ -127,17 +127,17 @@ class Transactor(Caller):
     def try_end(self, commit: bool) -> int:
         return self.take_epoch(self.ask("EndTxn", 3 + self.version, committed=commit))
 
-    def init(self) -> "Transactor":
+    def init(self) -> Transactor:
         check_equal(self.try_init(), 0, f"{self.name} gets an epoch")
         return self
 
-    def send(self, topic: str, partitions: Iterable[int], *records: bytes | rec.Record) -> "Transactor":
+    def send(self, topic: str, partitions: Iterable[int], *records: bytes | rec.Record) -> Transactor:
         """The same to each of them."""
         for partition in partitions:
             check_equal(self.try_send(topic, partition, *records), 0, f"{self.name} writes to {topic}/{partition}")
         return self
 
-    def offset(self, group: str, topic: str, offset: int) -> "Transactor":
+    def offset(self, group: str, topic: str, offset: int) -> Transactor:
         check_equal(self.try_offset(group, topic, offset), 0, f"{self.name} has an offset for {group}")
         return self
 

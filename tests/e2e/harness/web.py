@@ -179,7 +179,7 @@ class Proxy:
         self.server.daemon_threads = True
         self.address = f"http://127.0.0.1:{self.server.server_port}{below}"
 
-    def __enter__(self) -> "Proxy":
+    def __enter__(self) -> Proxy:
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         return self
 

@@ -7,17 +7,15 @@ import threading
 import time
 
 from harness import records as rec
-from harness.cases import Skip, check, check_equal, eventually, test
+from harness.cases import check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster
 from harness.programs import java_program
 from harness.server import run_to_end
+from suites.clients import kafka_python
 
 
 def admin_client(cluster):
-    try:
-        import confluent_kafka.admin
-    except ImportError:
-        raise Skip("python3-confluent-kafka is not installed") from None
+    import confluent_kafka.admin
     return confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster.bootstrap, "log_level": 0})
 
 
@@ -202,24 +200,16 @@ def a_controller_that_stood_still_knows_what_has_become_of_its_last_change(conte
 
 @test()
 def kafka_python_changes_a_configuration_at_whichever_node_it_asks(context):
-    try:
-        from kafka.admin import ConfigResource, ConfigResourceType, KafkaAdminClient
-    except ImportError:
-        raise Skip("python3-kafka is not installed") from None
     cluster = Cluster(context).start()
     cluster.create_topic("t", 1)
     # It sends to the least loaded node, any of them; error codes of the answer are the caller's to look at.
-    admin = KafkaAdminClient(bootstrap_servers=cluster.bootstrap.split(","))
-
     def alter(value):
-        answer = admin.alter_configs([ConfigResource(ConfigResourceType.TOPIC, "t", {"retention.ms": str(value)})])
-        check_equal([resource[0] for resource in answer.resources], [0], "error code")
+        check_equal(kafka_python("alter", cluster.bootstrap, "t", f"retention.ms={value}"), ["0"], "error code")
 
     for value in range(60000, 60012):
         cluster.while_leaders_stay(lambda: alter(value))
     for node in cluster.nodes:
         eventually(lambda: raw_config(node, "t", "retention.ms") == "60011", what="the change is everywhere")
-    admin.close()
     # The node that leads group 0 dies; whoever is asked finds the next one.
     with cluster[1].connect() as client:
         controller = cluster[client.metadata(None)["controller_id"]]
@@ -474,14 +464,7 @@ def segments_of_a_living_topic_end_by_new_rules_alike_on_all_nodes(context):
     fill(15)
     victim.spawn()
     victim.wait_ready()
-    try:
-        from kafka.admin import ConfigResource as Resource, ConfigResourceType, KafkaAdminClient
-        python = KafkaAdminClient(bootstrap_servers=cluster.bootstrap.split(","))
-        answer = python.alter_configs([Resource(ConfigResourceType.TOPIC, "t", {"segment.ms": "1000", "segment.bytes": "20000"})])
-        check_equal([resource[0] for resource in answer.resources], [0], "error code")
-        python.close()
-    except ImportError:
-        alter({"segment.ms": "1000", "segment.bytes": "20000"})
+    check_equal(kafka_python("alter", cluster.bootstrap, "t", "segment.ms=1000", "segment.bytes=20000"), ["0"], "error code")
     rolling_is_changed(context, cluster, 2)
     time.sleep(1.5)
     late = cluster.produce("t", 0, [b"newer by more than a second"])

@@ -12,7 +12,7 @@ import signal
 import time
 
 from harness import records as rec
-from harness.cases import Skip, check, check_equal, eventually, test
+from harness.cases import check, check_equal, eventually, test
 from harness.protocol import ProtocolError, RawClient
 from harness.server import Escd
 
@@ -152,10 +152,6 @@ def load_until(server, log, seconds, new_topic):
 
 def kill_rounds(context, rounds, arguments, settings=None, events_per_second=4000, end=Escd.kill):
     """`end` ends the server at the chosen moment."""
-    try:
-        import confluent_kafka  # noqa: F401
-    except ImportError:
-        raise Skip("python3-confluent-kafka is not installed") from None
     seed = int(os.environ.get("ESC_E2E_SEED", random.randrange(1 << 30)))
     random.seed(seed)
     server = context.start(*arguments)

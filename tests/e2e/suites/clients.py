@@ -1,5 +1,6 @@
 """Stock clients: each produces and consumes with every codec, and finds its own and the others' records."""
 
+import json
 import os
 import shutil
 import subprocess
@@ -8,7 +9,7 @@ import time
 from harness import records as rec
 from harness.cases import Skip, check, check_equal, eventually, test
 from harness.patience import Patience
-from harness.programs import node_program
+from harness.programs import debian_program, node_program
 from harness.protocol import RawClient
 from harness.records import CODECS, Record
 
@@ -183,13 +184,10 @@ def librdkafka_starts_at_an_offset_and_at_a_time_and_with_every_acks(context):
         check_received(sent[15:], [rec.from_line(line) for line in lines], f"from a time, acks {acks}")
 
 
-# ---- python3-confluent-kafka
+# ---- confluent-kafka
 
 def confluent():
-    try:
-        import confluent_kafka
-    except ImportError:
-        raise Skip("python3-confluent-kafka is not installed") from None
+    import confluent_kafka
     return confluent_kafka
 
 
@@ -297,71 +295,25 @@ def confluent_kafka_administers_topics_and_offsets(context):
 
 # ---- python3-kafka
 
-def kafka_python():
-    try:
-        import kafka
-    except ImportError:
-        raise Skip("python3-kafka is not installed") from None
-    return kafka
+def kafka_python(*arguments, sent=None):
+    return line_client([*debian_program("debian_kafka.py"), *arguments], sent, timeout=120)
 
 
 @test(turns=4)
 def kafka_python_produces_and_consumes_with_each_codec(context):
-    kafka = kafka_python()
     server = context.start()
 
-    def produce(topic, codec, sent):
-        producer = kafka.KafkaProducer(bootstrap_servers=server.bootstrap, acks="all", linger_ms=5, retries=3,
-                                       compression_type=None if codec == "none" else codec)
-        futures = [producer.send(topic, r.value, r.key, list(r.headers), r.partition, r.timestamp) for r in sent]
-        producer.flush(30)
-        for future in futures:
-            future.get(10)
-        producer.close(10)
-
     def consume(topic, partition, count):
-        consumer = kafka.KafkaConsumer(bootstrap_servers=server.bootstrap, group_id=None, check_crcs=True,
-                                       auto_offset_reset="earliest", max_partition_fetch_bytes=4 << 20)
-        target = kafka.TopicPartition(topic, partition)
-        consumer.assign([target])
-        consumer.seek_to_beginning(target)
-        got, patience = [], Patience(30)
-        while len(got) < count and not patience.ended():
-            for message in consumer.poll(200).get(target, []):
-                got.append(Record(message.key, message.value, list(message.headers), message.timestamp,
-                                  message.offset, partition))
-        consumer.close()
-        return got
+        return [rec.from_line(line) for line in kafka_python("consume", server.bootstrap, topic, partition, count)]
 
-    each_codec(context, produce, consume, "kafka-python")
+    each_codec(context, lambda topic, codec, sent: kafka_python("produce", server.bootstrap, topic, codec, sent=sent), consume, "kafka-python")
 
 
 @test()
 def kafka_python_seeks_by_time_and_administers_topics(context):
-    kafka = kafka_python()
-    from kafka.admin import ConfigResource, ConfigResourceType, KafkaAdminClient, NewPartitions, NewTopic
-    server = context.start()
-    admin = KafkaAdminClient(bootstrap_servers=server.bootstrap)
-    admin.create_topics([NewTopic("made", 2, 1)])
-    admin.create_partitions({"made": NewPartitions(4)})
-    producer = kafka.KafkaProducer(bootstrap_servers=server.bootstrap, acks="all")
-    for i in range(10):
-        producer.send("made", f"{i}".encode(), partition=1, timestamp_ms=BASE_TIME + i * 1000).get(10)
-    producer.close(10)
-    consumer = kafka.KafkaConsumer(bootstrap_servers=server.bootstrap, group_id=None)
-    check_equal(consumer.partitions_for_topic("made"), {0, 1, 2, 3}, "partitions")
-    target = kafka.TopicPartition("made", 1)
-    check_equal(consumer.beginning_offsets([target]), {target: 0}, "beginning offsets")
-    check_equal(consumer.end_offsets([target]), {target: 10}, "end offsets")
-    check_equal(consumer.offsets_for_times({target: BASE_TIME + 4500})[target].offset, 5, "offset by time")
-    check_equal(consumer.offsets_for_times({target: BASE_TIME + 99999999})[target], None, "a time after the end")
-    consumer.close()
-    answers = admin.describe_configs([ConfigResource(ConfigResourceType.TOPIC, "made")])
-    names = [entry[0] for answer in answers for entry in answer.resources[0][4]]
-    check("cleanup.policy" in names, f"configs: {names}")
-    admin.delete_topics(["made"])
-    check("made" not in admin.list_topics(), "the deleted topic is still listed")
-    admin.close()
+    results = json.loads(kafka_python("administer", context.start().bootstrap, BASE_TIME)[0])
+    check_equal(results, {"partitions": [0, 1, 2, 3], "start": 0, "end": 10, "by_time": 5, "after_the_end": None, "has_policy": True,
+                          "still_listed": False}, "the results")
 
 
 # ---- kafkajs
@@ -383,7 +335,6 @@ def kafkajs_produces_and_consumes_with_each_codec(context):
 
 @test(turns=4)
 def kafkajs_administers_topics(context):
-    import json
     client = node_program("client.js")
     server = context.start()
     answer = json.loads(line_client([*client, "admin", server.bootstrap, "made"])[-1])

@@ -4,7 +4,7 @@ import random
 import time
 
 from harness import records as rec
-from harness.cases import Skip, check, check_equal, eventually, test
+from harness.cases import check, check_equal, eventually, test
 from harness.cluster import Cluster
 from harness.patience import Patience
 from harness.protocol import RawClient
@@ -16,10 +16,7 @@ COMPACTED = {"cleanup.policy": "compact", "segment.bytes": "16384", "min.cleanab
 
 
 def confluent():
-    try:
-        import confluent_kafka
-    except ImportError:
-        raise Skip("python3-confluent-kafka is not installed") from None
+    import confluent_kafka
     return confluent_kafka
 
 

@@ -3,7 +3,6 @@
 A client is a line of CLIENTS and a program that answers with one line of JSON. docs/clients.md names the same versions.
 """
 
-import importlib.util
 import json
 import subprocess
 import time
@@ -14,12 +13,11 @@ from typing import Any
 
 from harness.cases import Context, Skip, check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster
-from harness.programs import ROOT, go_program, java_program, node_program, python_program
+from harness.programs import ROOT, debian_program, go_program, java_program, node_program, python_program
 from harness.protocol import RawClient
 
 MANY = 500
 CONSUMER_GROUP_HEARTBEAT = 68
-PROGRAMS = ROOT / "tests" / "e2e" / "python"
 
 
 @dataclass(frozen=True)
@@ -29,14 +27,6 @@ class Client:
     protocols: tuple[str, ...] = ("classic",)
     lacks: tuple[str, ...] = ()     # answers that the library has no function for
     is_pinned: bool = True          # Debian's have the versions of their release
-
-
-def debian(module: str, program: str) -> Callable[[], list[str]]:
-    def command() -> list[str]:
-        if importlib.util.find_spec(module) is None:
-            raise Skip("tools/install_deps installs it")
-        return ["/usr/bin/python3", str(PROGRAMS / program)]
-    return command
 
 
 BOTH = ("classic", "consumer")
@@ -50,8 +40,8 @@ CLIENTS = [
     Client("@platformatic/kafka", lambda: node_program("platformatic_tour.mjs"), BOTH),
     Client("aiokafka", lambda: python_program("aiokafka_client.py"), lacks=("cleaned_up",)),
     Client("kafka-python", lambda: python_program("kafka_python_client.py")),
-    Client("python3-confluent-kafka", debian("confluent_kafka", "confluent_client.py"), lacks=("low_watermark", "cleaned_up"), is_pinned=False),
-    Client("python3-kafka", debian("kafka", "kafka_python_client.py"), lacks=("low_watermark",), is_pinned=False),
+    Client("python3-confluent-kafka", lambda: debian_program("confluent_client.py"), lacks=("low_watermark", "cleaned_up"), is_pinned=False),
+    Client("python3-kafka", lambda: debian_program("kafka_python_client.py"), lacks=("low_watermark",), is_pinned=False),
 ]
 
 

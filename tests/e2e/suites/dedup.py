@@ -9,7 +9,7 @@ import time
 import traceback
 
 from harness import records as rec
-from harness.cases import Skip, check, check_equal, eventually, test
+from harness.cases import check, check_equal, eventually, test
 from harness.cluster import Cluster
 
 WINDOW = {"dedup.window.ms": "3600000"}
@@ -33,10 +33,7 @@ def numbers_of(cluster, topic, partition):
 
 
 def stock_client():
-    try:
-        import confluent_kafka
-    except ImportError:
-        raise Skip("python3-confluent-kafka is not installed") from None
+    import confluent_kafka
     return confluent_kafka
 
 

@@ -127,10 +127,7 @@ def a_server_starts_on_a_full_disk_and_resumes_later(context):
 
 @test(timeout=150)
 def a_stock_producer_gets_through_a_full_disk_without_an_error(context):
-    try:
-        import confluent_kafka
-    except ImportError:
-        raise Skip("python3-confluent-kafka is not installed") from None
+    import confluent_kafka
     disk, server, _ = setup(context)
     with RawClient(server.port, 30) as client:
         client.create_topic("t")

@@ -5,13 +5,12 @@ from itertools import pairwise
 from harness import records as rec
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import Cluster
-from harness.programs import go_program
+from harness.programs import debian_program, go_program
 from harness.server import run_to_end
 from harness.transactions import Reader, Transactor, visible
 from harness.web import Web, web_port
 from suites.compaction import COMPACTED
 from suites.console import ADMIN
-from suites.current_clients import debian
 from suites.transaction_clients import ALL, CLIENTS, TUNING
 from suites.transaction_tools import on_page
 
@@ -84,7 +83,7 @@ def clients_without_transactions_reach_the_last_record(context: Context) -> None
     values = fill(cluster, "orders")
     Reader(cluster).await_stable("orders", 0)
     programs = {"kcat": ["kcat", "-C", "-e", "-q", "-t", "orders", "-p", "0", "-o", "beginning", "-b"],
-                "python3-kafka": debian("kafka", "read_until.py")(), "kafka-go": [*go_program("kafka-go"), "read"]}
+                "python3-kafka": debian_program("read_until.py"), "kafka-go": [*go_program("kafka-go"), "read"]}
     for name, program in programs.items():
         code, out, errors = run_to_end(*program, cluster.bootstrap, *([] if name == "kcat" else ["orders", "after"]), timeout=120)
         check_equal(code, 0, f"{name}: {errors[-500:]}")

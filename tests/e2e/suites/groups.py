@@ -12,12 +12,11 @@ import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 from harness.cases import check, check_equal, eventually, test
 from harness.cluster import TUNING, Cluster, Load
 from harness.patience import Patience
-from harness.programs import OLDER_JAVA, go_program, java_program, node_program
+from harness.programs import OLDER_JAVA, debian_program, go_program, java_program, node_program
 from harness.protocol import ProtocolError, RawClient
 from harness.server import run_to_end
 from suites.clients import new_topic
@@ -25,7 +24,6 @@ from suites.clients import new_topic
 QUICK = ["--set", "tuning.consumer_groups.initial_rebalance_delay_ms=100ms"]
 QUICK_TUNING = TUNING + "[tuning.consumer_groups]\ninitial_rebalance_delay_ms = 100\n"
 COOPERATIVE = {"partition.assignment.strategy": "cooperative-sticky"}
-E2E = Path(__file__).resolve().parent.parent
 MOVING = (14, 15, 16)  # coordinator is loading, not available, elsewhere
 
 
@@ -173,8 +171,7 @@ class Process:
 
 def python_member(client):
     def command(context, bootstrap, group, topic):
-        __import__({"confluent": "confluent_kafka", "python": "kafka"}[client])
-        return ["/usr/bin/python3", str(E2E / "python" / "group_member.py"), client, bootstrap, group, topic]
+        return [*debian_program("group_member.py"), client, bootstrap, group, topic]
     return command
 
 

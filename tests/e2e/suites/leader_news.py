@@ -5,7 +5,7 @@ from pathlib import Path
 
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster
-from harness.programs import ROOT, go_program, java_program, python_program
+from harness.programs import debian_program, go_program, java_program, python_program
 from harness.records import batch_of
 from harness.server import run_to_end
 from suites.groups import coordinator
@@ -97,7 +97,7 @@ def producers_that_begin_without_a_majority_lose_nothing(context: Context) -> No
 
 @test(timeout=300)
 def librdkafka_gets_committed_offsets_after_its_coordinator_has_moved(context: Context) -> None:
-    programs = [python_program("assign_later.py"), ["/usr/bin/python3", str(ROOT / "tests/e2e/python/assign_later.py")]]
+    programs = [python_program("assign_later.py"), debian_program("assign_later.py")]
     cluster = Cluster(context, tuning=STEADY, groups=1).start()
     cluster.create_topic("t", 1)
     cluster.produce("t", 0, [b"before", b"committed", b"behind"])

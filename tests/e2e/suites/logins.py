@@ -39,7 +39,7 @@ class LoginCluster(SecureCluster):
         text = node.config.read_text().replace("[kafka]\n", "[kafka]\nlogin = true\n")
         node.config.write_text(text.replace("tls = true }", "tls = true, login = true }"))
 
-    def start(self, timeout: int = 30) -> "LoginCluster":
+    def start(self, timeout: int = 30) -> LoginCluster:
         """A change of a user takes six seconds when the leader of group 0 hands over meanwhile."""
         super().start(timeout)
         self.balance()

@@ -26,10 +26,9 @@ from harness.mirrors import (
     try_delete_records,
     values_of,
 )
-from harness.programs import go_program
+from harness.programs import debian_program, go_program
 from harness.server import run_to_end
 from harness.transactions import Reader, Transactor
-from suites.current_clients import debian
 from suites.groups import Member
 from suites.transaction_clients import ALL, CLIENTS
 
@@ -37,7 +36,7 @@ COMPACTED = {"cleanup.policy": "compact", "segment.ms": "60000", "min.cleanable.
 SETTINGS = {"retention.ms": "123456789", "retention.bytes": "987654321", "min.compaction.lag.ms": "5000", "compression.type": "gzip"}
 PLAIN_READERS = {
     "kcat": lambda bootstrap, topic: ["kcat", "-C", "-e", "-q", "-t", topic, "-p", "0", "-o", "beginning", "-b", bootstrap],
-    "python3-kafka": lambda bootstrap, topic: [*debian("kafka", "read_until.py")(), bootstrap, topic, "after"],
+    "python3-kafka": lambda bootstrap, topic: [*debian_program("read_until.py"), bootstrap, topic, "after"],
     "kafka-go": lambda bootstrap, topic: [*go_program("kafka-go"), "read", bootstrap, topic, "after"],
 }
 SHOW_MARKERS = ("kafka-go", "python3-kafka")  # these clients return transaction markers and fillers as records

@@ -9,7 +9,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from harness.cases import Skip, check, check_equal, eventually, test
+from harness.cases import check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster
 from harness.exposition import Exposition
 from harness.mirrors import Mirror, Site
@@ -76,10 +76,7 @@ def consume_some(bootstrap, group, topic, count):
 @test()
 def every_metric_is_documented_and_every_documented_one_is_served(context):
     """Three nodes under a stock client's load; every line strictly read, values that must come out exactly."""
-    try:
-        import confluent_kafka
-    except ImportError:
-        raise Skip("python3-confluent-kafka is not installed") from None
+    import confluent_kafka
     began = time.time()
     # Counters of what leaders did come out exactly as long as nobody has to do it again.
     cluster = Cluster(context, tuning="[admin]\nlisten = '127.0.0.1:0'\n" + STEADY +

@@ -30,10 +30,7 @@ def once_each(cluster, topic, partitions, wanted, what):
 
 @test()
 def librdkafka_stores_each_event_once_on_one_node(context):
-    try:
-        import confluent_kafka
-    except ImportError:
-        raise Skip("python3-confluent-kafka is not installed") from None
+    import confluent_kafka
     cluster = Cluster(context, nodes=1).start()
     cluster.create_topic("t", 3)
     failures = []

@@ -6,12 +6,11 @@ from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster, Node
 from harness.esctl import Esctl
 from harness.exposition import Exposition
-from harness.programs import java_program, python_program
+from harness.programs import debian_program, java_program, python_program
 from harness.protocol import fetch_body
 from harness.transactions import Transactor
 from harness.web import Web, web_port
 from suites.console import ADMIN
-from suites.current_clients import debian
 
 
 def set_rack(cluster: Cluster, node: Node, rack: str) -> None:
@@ -84,7 +83,7 @@ def an_incremental_response_names_the_follower(context: Context) -> None:
 def stock_consumers_read_from_their_rack_and_survive_its_failure(context: Context) -> None:
     cluster = start(context)
     programs = {"java": java_program("ReadInRack"), "librdkafka": python_program("read_in_rack.py"),
-                "old-librdkafka": debian("confluent_kafka", "read_in_rack.py")()}
+                "old-librdkafka": debian_program("read_in_rack.py")}
     for name, program in programs.items():
         with open(context.dir / name, "w") as out, open(context.dir / f"{name}.log", "w") as errors:
             process = subprocess.Popen([*program, cluster.bootstrap, "orders", "zone-2"], stdout=out, stderr=errors)

@@ -9,7 +9,6 @@ import time
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from types import SimpleNamespace
 from urllib.parse import unquote
 
 from harness.cases import Context, Skip, check, check_equal, eventually, test
@@ -168,18 +167,12 @@ def stock_clients_log_in_and_renew_their_tokens(context: Context) -> None:
 @test()
 def debians_kafka_python_authenticates_by_every_mechanism(context: Context) -> None:
     """Version 2.0.2 knows only SaslHandshake 0."""
-    kafka, key = kafka_python(), Key(context.dir, "first")
+    key = Key(context.dir, "first")
     server = start_with_file(context, key)
     change(server, context, "create", "ann", password="secret")
     token = key.token("system:serviceaccount:shop:billing")
     for offset, mechanism in enumerate([*MECHANISMS, "OAUTHBEARER"]):
-        producer = kafka.KafkaProducer(bootstrap_servers=server.bootstrap, security_protocol="SASL_PLAINTEXT", sasl_mechanism=mechanism,
-                                       sasl_plain_username="ann", sasl_plain_password="secret", api_version_auto_timeout_ms=30_000,
-                                       sasl_oauth_token_provider=SimpleNamespace(token=lambda: token))
-        try:
-            check_equal(producer.send("events", b"x", partition=0).get(30).offset, offset, f"the offset of a record sent after {mechanism}")
-        finally:
-            producer.close(5)
+        check_equal(kafka_python("log_in", server.bootstrap, mechanism, token), [str(offset)], f"the offset of a record sent after {mechanism}")
 
 
 # --- one node -------------------------------------------------------------------------------------------

@@ -13,10 +13,9 @@ from concurrent.futures import ThreadPoolExecutor
 from harness.cases import Context, check, check_equal, test
 from harness.cluster import STEADY, Cluster
 from harness.kafka import real_kafka
-from harness.programs import OLDER_JAVA, ROOT, go_program, install, java_program, node_program, python_program
+from harness.programs import OLDER_JAVA, ROOT, debian_program, go_program, install, java_program, node_program, python_program
 from harness.server import run_to_end
 from harness.transactions import Reader, Transactor
-from suites.current_clients import debian
 from suites.kafka_tools import Tools, shows
 
 ALL = range(3)
@@ -26,7 +25,7 @@ CLIENTS: dict[str, Callable[[], list[str]]] = {
     "java": lambda: java_program("Transact"),
     "confluent-kafka": lambda: [*python_program("transact.py"), "confluent-kafka"],
     "older-java": lambda: java_program("Transact", OLDER_JAVA),
-    "python3-confluent-kafka": lambda: [*debian("confluent_kafka", "transact.py")(), "confluent-kafka"],
+    "python3-confluent-kafka": lambda: [*debian_program("transact.py"), "confluent-kafka"],
     "kafka-python": lambda: [*python_program("transact.py"), "kafka-python"],
     "aiokafka": lambda: [*python_program("transact.py"), "aiokafka"],
     "franz-go": lambda: [*go_program("franz-go"), "transact"],
@@ -73,7 +72,7 @@ def stock_clients_commit_abort_and_read_what_is_committed(context: Context) -> N
 def stock_clients_report_a_timeout_as_they_do_with_a_real_kafka(context: Context) -> None:
     """A program takes the given steps with one producer, and prints the result of each. `wait` lets the transaction time out."""
     programs = {"java": java_program("TimeOut"), "older-java": java_program("TimeOut", OLDER_JAVA),
-                "python3-confluent-kafka": [*debian("confluent_kafka", "time_out.py")(), "confluent-kafka"],
+                "python3-confluent-kafka": [*debian_program("time_out.py"), "confluent-kafka"],
                 **{name: [*python_program("time_out.py"), name] for name in ("confluent-kafka", "kafka-python", "aiokafka")}}
     settings: dict[str, object] = {"transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1,
                                    "transaction.state.log.num.partitions": 1, "transaction.abort.timed.out.transaction.cleanup.interval.ms": 200}

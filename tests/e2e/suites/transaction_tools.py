@@ -28,7 +28,7 @@ class Writer:
         self.producer = Producer({"bootstrap.servers": cluster.bootstrap, **settings})
         self.producer.init_transactions(PATIENCE)
 
-    def begin(self, *values: str, partition: int = 0) -> "Writer":
+    def begin(self, *values: str, partition: int = 0) -> Writer:
         """Each value is a batch of its own."""
         self.producer.begin_transaction()
         for value in values:

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Writes record_batches.txt beside this file: batches v2 in every codec, made by kafka-python 2
 (Debian: python3-kafka python3-snappy python3-lz4 python3-zstandard). Each line: codec, batch in hex.
 
