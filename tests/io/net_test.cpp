@@ -499,9 +499,6 @@ TEST(Net, a_socket_accepted_on_one_loop_lives_on_another) {
 }
 
 TEST(Net, running_out_of_descriptors_delays_accepting_and_recovers) {
-#if defined(__SANITIZE_ADDRESS__)
-  GTEST_SKIP() << "the sanitizers' own checks need descriptors (a pipe to probe memory)";
-#endif
   auto loop = make_loop();
   EchoServer server(*loop);
   Peer peer(server.port);  // waits in the backlog: the loop has not run yet
