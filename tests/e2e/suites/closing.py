@@ -17,7 +17,7 @@ from harness.protocol import request_bytes
 from harness.records import crc32c
 from harness.server import free_ports, run_to_end
 from harness.web import Web, web_port
-from suites.secure import kcat, openssl
+from suites.secure import CA_USAGE, kcat, openssl
 
 COMMAND = re.compile(r"^  (\S.*)$", re.MULTILINE)
 
@@ -157,9 +157,10 @@ class CompanyCa:
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self.root, root_key, self.certificate, self.key = (str(directory / name) for name in ("root.pem", "root.key", "issuing.pem", "issuing.key"))
-        openssl("req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", root_key, "-out", self.root, "-days", "3650", "-subj", "/CN=Root")
+        openssl("req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", root_key, "-out", self.root, "-days", "3650", "-subj", "/CN=Root",
+                *CA_USAGE)
         openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", self.key, "-out", self.certificate, "-days", "400",
-                "-subj", "/CN=Issuing", "-CA", self.root, "-CAkey", root_key)
+                "-subj", "/CN=Issuing", "-CA", self.root, "-CAkey", root_key, *CA_USAGE)
         self.options = ("--ca-cert", self.certificate, "--ca-cert", self.root)
 
     def sign(self, folder: Path, extensions: str = "", days: int = 90) -> None:

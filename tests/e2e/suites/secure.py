@@ -17,6 +17,8 @@ from harness.server import Escd, free_ports
 from harness.web import Web, web_port
 from suites.current_clients import BOTH, Client, create_many, judge
 
+CA_USAGE = ("-addext", "keyUsage=critical,keyCertSign")   # Python rejects a CA without it
+
 
 def openssl(*arguments: str) -> None:
     if shutil.which("openssl") is None:
@@ -29,7 +31,7 @@ def make_certificate(directory: Path, name: str = "node", days: int = 365) -> di
     """A CA of the test's own, and what it has signed for this machine's loopback address."""
     paths = {part: str(directory / f"{name}-{part}.pem") for part in ("ca", "ca_key", "certificate", "key", "request")}
     curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
-    openssl("req", "-x509", *curve, "-keyout", paths["ca_key"], "-out", paths["ca"], "-days", "3650", "-subj", f"/CN={name} CA")
+    openssl("req", "-x509", *curve, "-keyout", paths["ca_key"], "-out", paths["ca"], "-days", "3650", "-subj", f"/CN={name} CA", *CA_USAGE)
     openssl("req", "-new", *curve, "-keyout", paths["key"], "-out", paths["request"], "-subj", "/CN=localhost")
     names = directory / f"{name}-names"
     names.write_text("subjectAltName=IP:127.0.0.1,DNS:localhost\n")
