@@ -7,6 +7,7 @@ import contextlib
 import ctypes
 import os
 import platform
+import re
 import shutil
 import subprocess
 import sys
@@ -122,8 +123,13 @@ def package_of_the_last_release(context: Context, package: Path) -> Path:
     """Returns a copy of the package that has the programs and the version of the last release."""
     programs, directory = released(), context.dir / "released"
     machine.output("dpkg-deb", "--raw-extract", package, directory)
+    # The release links these libraries dynamically, and the servers have none or an older one.
+    libraries = directory / "usr" / "lib" / "escd-released"
+    libraries.mkdir()
+    for library in re.findall(r"\S*/lib(?:tomlplusplus|stdc\+\+)\.so\S*", machine.output("ldd", programs / "escd")):
+        shutil.copy(library, libraries)
     for program in ("escd", "esctl"):
-        shutil.copy(programs / program, directory / "usr" / "bin")
+        machine.output("patchelf", "--set-rpath", "/usr/lib/escd-released", shutil.copy(programs / program, directory / "usr" / "bin"))
     control = directory / "DEBIAN" / "control"
     lines = [f"Version: {LAST_RELEASE}" if line.startswith("Version: ") else line for line in control.read_text().splitlines()]
     control.write_text("\n".join(lines) + "\n")
