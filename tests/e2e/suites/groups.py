@@ -36,6 +36,8 @@ class Member:
         self.received, self.owned, self.errors = list(seen), set(), []
         self.commit, self.stopping = commit, False
         self.uncommitted = self.committing = False
+        self.may_poll = threading.Event()  # the client runs one call at a time, and constant polls would starve a commit
+        self.may_poll.set()
         self.consumer = ck.Consumer({
             "bootstrap.servers": bootstrap, "group.id": group, "auto.offset.reset": "earliest",
             "enable.auto.commit": False, "session.timeout.ms": 30000, "heartbeat.interval.ms": 500,
@@ -59,6 +61,7 @@ class Member:
         # The pending commit must end first. After a coordinator change, librdkafka could otherwise retry it after the final
         # commit of stop(), and the older offsets would replace the newer ones.
         while not self.stopping or self.committing:
+            self.may_poll.wait()
             message = self.consumer.poll(0.05)
             if message is not None and message.error():
                 self.errors.append(str(message.error()))
@@ -81,11 +84,14 @@ class Member:
 
     def commit_all(self):
         """Commits the current positions. Returns False if the commit did not reach a coordinator."""
+        self.may_poll.clear()
         try:
             self.consumer.commit(asynchronous=False)
         except self.ck.KafkaException as error:
             self.errors.append(str(error))
             return error.args[0].code() not in (*MOVING, self.ck.KafkaError._TRANSPORT, self.ck.KafkaError._WAIT_COORD)
+        finally:
+            self.may_poll.set()
         return True
 
     def stop(self):
