@@ -30,7 +30,7 @@ def concatenate(context: Context, name: str, *parts: str) -> None:
 
 def issue(context: Context, name: str, issuer: str = "middle", key: str = EC_KEY, days: int = 300) -> None:
     """Writes NAME.key, NAME.pem and NAME.chain."""
-    extension = "basicConstraints=critical,CA:true" if issuer == "root" else "subjectAltName=IP:127.0.0.1"
+    extension = "basicConstraints=critical,CA:true -addext keyUsage=keyCertSign" if issuer == "root" else "subjectAltName=IP:127.0.0.1"
     tool(context, f"openssl req -new {key} -nodes -keyout {name}.key -out request -subj /CN={name} -addext {extension}",
          f"openssl x509 -req -in request -copy_extensions copy -CA {issuer}.pem -CAkey {issuer}.key -days {days} -out {name}.pem")
     concatenate(context, f"{name}.chain", f"{name}.pem", f"{issuer}.pem")
@@ -38,7 +38,7 @@ def issue(context: Context, name: str, issuer: str = "middle", key: str = EC_KEY
 
 def make_authority(context: Context) -> None:
     """A root CA, an intermediate CA, and the certificate 'leaf', also as leaf.p12."""
-    tool(context, f"openssl req -x509 {EC_KEY} -nodes -keyout root.key -out root.pem -days 400 -subj /CN=root")
+    tool(context, f"openssl req -x509 {EC_KEY} -nodes -keyout root.key -out root.pem -days 400 -subj /CN=root -addext keyUsage=keyCertSign")
     issue(context, "middle", "root")
     issue(context, "leaf")
     (context.dir / "password").write_text(f"{PASSWORD}\r\n")
