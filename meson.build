@@ -34,7 +34,10 @@ dep_uring = dependency('liburing')
 dep_hwloc = dependency('hwloc')
 dep_jemalloc = dependency('jemalloc')
 fmt_headers = dependency('fmt').partial_dependency(compile_args: true, includes: true)  # src/base makes dep_fmt from them
-dep_toml = dependency('tomlplusplus').partial_dependency(includes: true)  # headers only, so that no exception crosses a shared library
+# Only the headers of toml++ are used, so that no exception crosses a shared library. Its assertions are off, because they abort on
+# invalid input such as "[.a]", for which the parser has an error message.
+dep_toml = declare_dependency(dependencies: dependency('tomlplusplus').partial_dependency(includes: true),
+                              compile_args: '-DTOML_ASSERT(condition)=static_assert(true)')
 dep_cli11 = dependency('CLI11')
 dep_boost = dependency('boost', version: '>=1.74')  # headers: Beast and Asio
 dep_json = dependency('nlohmann_json')  # headers only

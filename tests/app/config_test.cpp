@@ -225,6 +225,9 @@ TEST(ConfigText, a_refused_text_changes_nothing) {
 
 TEST(ConfigText, broken_toml_names_the_line) {
   EXPECT_TRUE(contains(refusal_of_text("a = 1\nb = = 2\n"), "escd.toml:2: not valid TOML"));
+  for (const std::string line : {"[.kafka]", "[[[kafka]]]", "[“kafka”]", "a = [}", "a = [1, }",
+                                 "a = 1979-05-27Tx07:32:00", "a = zürich", "é = 1", "a = 1 。"})
+    EXPECT_TRUE(contains(refusal_of_text("b = 1\n" + line + "\n"), "escd.toml:2: not valid TOML")) << line;
 }
 
 TEST(ConfigText, what_is_not_toml_comes_with_a_hint) {

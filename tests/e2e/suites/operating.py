@@ -63,6 +63,15 @@ def a_directory_in_place_of_a_file_is_named(context: Context) -> None:
 
 
 @test()
+def a_syntax_error_in_the_configuration_names_its_line(context: Context) -> None:
+    config = context.dir / "escd.toml"
+    for line in ("[.kafka]", "rack = [}", "rack = zürich", "rack = Москва", "é = 1", "id = 1 。"):
+        config.write_text(f"[node]\n{line}\n")
+        code, _, errors = run_to_end(context.escd, "--data", str(context.dir / "data"), "--config", str(config), "--check-config")
+        check(code == 2 and "escd.toml:2: not valid TOML" in errors, f"{line}: {code} {errors}")
+
+
+@test()
 def a_configuration_to_start_from_needs_no_data_directory(context: Context) -> None:
     code, out, errors = run_to_end(context.escd, "--print-config")
     check(code == 0 and "[kafka]" in out, errors)
