@@ -89,6 +89,7 @@ void MirrorChecks::observe_source(const replica::RaftGroup& group, const replica
   source.log_starts.emplace(partition.log_start_offset().value(), world_.clock.now());
   source.last_stable = std::max(source.last_stable, partition.last_stable_offset().value());
   if (partition.high_watermark().value() <= source.end) return;
+  const bool deduplicates = partition.identity().topic != kOutput || world_.scenario.output_ids;
   const bool has_all = read_batches(group, partition, source.end, [&](const wire::BatchView& batch) {
     wire::RecordIterator records(batch.payload(), batch.control() ? 0 : batch.record_count());
     while (const auto record = records.next()) {
@@ -96,7 +97,7 @@ void MirrorChecks::observe_source(const replica::RaftGroup& group, const replica
           .checksum = record_checksum(batch, *record),
           .key = std::string(record->key ? as_text(*record->key) : ""),
           .is_tombstone = !record->value,
-          .has_event_id = partition.memory().ids != nullptr && record->header_count > 0,
+          .has_event_id = deduplicates && record->header_count > 0,
           .producer = batch.transactional() ? batch.producer_id() : -1};
     }
   });
