@@ -129,6 +129,25 @@ struct RetentionOfNodes : RetentionOfAWeek, ::testing::WithParamInterface<std::u
 };
 INSTANTIATE_TEST_SUITE_P(nodes, RetentionOfNodes, ::testing::Values(1u, 3u));
 
+TEST_P(RetentionOfNodes, a_jump_across_a_restart_expires_no_producer_for_an_hour) {
+  const auto is_duplicate = [&](std::int64_t producer) {
+    const auto appended = append_record(*world.leader(), 100,
+                                        {.producer_id = producer, .producer_epoch = 0, .base_sequence = 0});
+    world.run_for(100 * kMillisecond);
+    return appended.value().duplicate;
+  };
+  ASSERT_FALSE(is_duplicate(1));
+  restart(30 * kOneDay);
+  produce();
+  ASSERT_FALSE(is_duplicate(2));
+  EXPECT_TRUE(is_duplicate(1));
+  restart(0);
+  EXPECT_TRUE(is_duplicate(1)) << "the replay of the log expires no producer either";
+  pass(kHour);
+  ASSERT_FALSE(is_duplicate(3));
+  EXPECT_FALSE(is_duplicate(1));
+}
+
 TEST_F(RetentionOfThree, empties_a_quiet_partition_on_every_member_and_it_goes_on_at_its_end) {
   ASSERT_NO_FATAL_FAILURE(upgrade());
   ASSERT_NO_FATAL_FAILURE(append_at(now(), 5));

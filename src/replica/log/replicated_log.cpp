@@ -113,6 +113,8 @@ Index ReplicatedLog::fill(const FrameRing::Allocation& allocation, logfmt::Entry
   header.partition = partition.value();
   header.index = index.value();
   header.timestamp_ms = context_.time();
+  if (context_.level >= kLevelOfClockSteps && context_.clock.doubts_downtime(context_.now))
+    header.flags = logfmt::kEntryTimeInDoubt;
   if (kind == logfmt::EntryKind::noop) header.level_max = context_.options.level_max.value();
   logfmt::store_entry_header(allocation.entry, header);
   logfmt::zero_entry_padding(allocation.entry, body_bytes);

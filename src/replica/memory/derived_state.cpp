@@ -80,8 +80,7 @@ void DerivedState::remember_sequence(const EntryRecord& record) {
   if (partition == nullptr || record.index <= partition->memory().through) return;
   auto batch = decode_sequence(partition->id(), ByteView(record.body, record.body_bytes));
   ESC_ASSERT_MSG(batch.has_value(), "a committed sequence entry cannot be decoded");
-  batch->batch.time = header_of(record).timestamp_ms;
-  batch->batch.index = record.index;
+  place_in_log(*batch, record);
   producers_.commit(*batch);
 }
 

@@ -67,7 +67,7 @@ void ProducerTable::apply(ProducerBatch batch, std::uint32_t size_max) {
   // A producer with a wrong timestamp is still removed in LRU order, like any other.
   time_ = log_time_after(time_, batch.batch.time);
   batch.batch.time = time_;
-  expire();
+  if (!batch.time_in_doubt) expire();
   ProducerState* state = map_.find(batch.key);
   if (state == nullptr) {
     if (map_.full() || map_.size() >= size_max) {
@@ -201,12 +201,17 @@ std::optional<ProducerBatch> producer_batch(PartitionId partition, ByteView byte
 
 // Records dropped as duplicates still count toward the producer's sequence.
 void place(ProducerBatch& batch, const EntryRecord& record) {
-  const logfmt::EntryHeader header = header_of(record);
   const auto stored = wire::BatchView::parse(ByteView(record.body, record.body_bytes));
-  batch.batch.last_sequence =
-      last_sequence(batch.batch.first_sequence, std::int64_t{stored->record_count()} + header.dropped);
+  const std::int64_t count = std::int64_t{stored->record_count()} + header_of(record).dropped;
+  batch.batch.last_sequence = last_sequence(batch.batch.first_sequence, count);
   batch.batch.base_offset = Offset(stored->base_offset());
   batch.batch.last_offset = Offset(stored->last_offset());
+  place_in_log(batch, record);
+}
+
+void place_in_log(ProducerBatch& batch, const EntryRecord& record) {
+  const logfmt::EntryHeader header = header_of(record);
+  batch.time_in_doubt = (header.flags & logfmt::kEntryTimeInDoubt) != 0;
   batch.batch.time = header.timestamp_ms;
   batch.batch.index = record.index;
 }

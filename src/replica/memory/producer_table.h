@@ -108,5 +108,7 @@ class ProducerOverlay {
 [[nodiscard]] std::optional<ProducerBatch> producer_batch(PartitionId partition, ByteView batch);
 // Fills in the batch's position from its Raft log entry.
 void place(ProducerBatch& batch, const EntryRecord& record);
+// Fills in only the time and the index, for an entry without records.
+void place_in_log(ProducerBatch& batch, const EntryRecord& record);
 
 }  // namespace esc::replica
