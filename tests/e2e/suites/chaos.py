@@ -38,6 +38,7 @@ def producer_process(bootstrap, ack_path, events_per_second, settings):
 
     producer = confluent_kafka.Producer({
         "bootstrap.servers": bootstrap, "acks": "all", "message.send.max.retries": 0, "linger.ms": 2,
+        "metadata.recovery.strategy": "none",  # a rebootstrap resends the requests in flight, although retries are off
         "message.timeout.ms": 120000, "reconnect.backoff.ms": 20, "reconnect.backoff.max.ms": 100, "log_level": 0,
         "socket.nagle.disable": True, "topic.metadata.refresh.interval.ms": 1000, **settings})
     sequences = [0] * PARTITIONS
