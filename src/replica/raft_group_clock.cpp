@@ -21,8 +21,10 @@ void take(WallMs& from, WallMs& wanted) {
 
 }  // namespace
 
+// Until the clock runs, the saved time may be one at which expiry was paused.
 WallMs RaftGroupClock::expiry_time(Nanos now) const {
-  return (doubts_downtime(now) ? std::min(resumed_, distance_) : distance_) + now / kMillisecond;
+  const bool doubts_downtime = now < paused_until_ || (sure_ && !running_);
+  return (doubts_downtime ? std::min(resumed_, distance_) : distance_) + now / kMillisecond;
 }
 
 std::optional<ExpiryPause> RaftGroupClock::pause(Nanos now) const {

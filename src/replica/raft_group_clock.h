@@ -56,8 +56,6 @@ class RaftGroupClock {
   static constexpr WallMs kEarliestMs = 1'690'000'000'000;  // July 2023; any earlier reading is wrong
 
   [[nodiscard]] WallMs time(Nanos now) const { return distance_ + now / kMillisecond; }
-  // Until the clock runs, the saved time may be one at which expiry was paused.
-  [[nodiscard]] bool doubts_downtime(Nanos now) const { return now < paused_until_ || (sure_ && !running_); }
   // Returns log time without a downtime that is still in doubt. Decisions to delete use this time.
   [[nodiscard]] WallMs expiry_time(Nanos now) const;
   // Returns the current pause, or nullopt.

@@ -88,7 +88,8 @@ Status Recovery::start_empty(std::unique_ptr<wal::Log> wal) {
 }
 
 void Recovery::activate(Nanos now) {
-  parts_.context.clock.begin({newest_time_, checkpoint_.log_ms, checkpoint_.clock_steps_ms}, now);
+  const WallMs expiry_ms = checkpoint_.log_ms > 0 ? checkpoint_.log_ms : certain_time_;
+  parts_.context.clock.begin({newest_time_, expiry_ms, checkpoint_.clock_steps_ms}, now);
   parts_.log.release_through(checkpoint_.through);
   parts_.checkpointer.recovered(checkpoint_.through, now);
   open_links();
@@ -180,6 +181,8 @@ Status Recovery::replay(const wal::RecoveredFrame& frame) {
     if (!readable(*entry, options.level_max))
       return fail(Errc::unsupported, rejection_of(*entry, options.id, options.level_max));
     newest_time_ = std::max(newest_time_, entry->header.timestamp_ms);
+    if ((entry->header.flags & logfmt::kEntryTimeInDoubt) == 0)
+      certain_time_ = std::max(certain_time_, entry->header.timestamp_ms);
     if (index <= checkpoint_.through) continue;
     if (runs_.empty() || runs_.back().term != frame.term) runs_.push_back({index, frame.term});
     if (Status status = replay(*entry, frame.term, frame.payload.size() - entry->position); !status)

@@ -50,7 +50,8 @@ class Recovery {
   std::vector<raft::ConfigurationEntry> configurations_;
   Index last_index_;
   std::uint64_t entries_ = 0;
-  WallMs newest_time_ = 0;  // newest entry timestamp, including entries that the checkpoint covers
+  WallMs newest_time_ = 0;   // newest entry timestamp, including entries that the checkpoint covers
+  WallMs certain_time_ = 1;  // the same without kEntryTimeInDoubt; it starts at 1, because 0 means unknown
 };
 
 }  // namespace esc::replica

@@ -148,6 +148,23 @@ TEST_P(RetentionOfNodes, a_jump_across_a_restart_expires_no_producer_for_an_hour
   EXPECT_FALSE(is_duplicate(1));
 }
 
+// At feature level 1, a checkpoint has no time.
+TEST_F(RetentionOfThree, a_second_restart_does_not_end_the_pause_without_a_saved_time) {
+  ASSERT_NO_FATAL_FAILURE(append_at(now(), 20));
+  for (const WallMs jump : {48 * kHour, WallMs{0}}) {
+    for (const auto& node : world.nodes) {
+      node->crash();
+      node->host_clock.wall_start_ms += jump;
+    }
+    world.boot_all();
+    ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
+    limit({.ms = 24 * kHour, .bytes = -1});
+    ASSERT_NO_FATAL_FAILURE(append_at(now()));
+    world.run_for(5 * kSecond);
+    EXPECT_TRUE(starts_everywhere_at(Offset(0))) << jump;
+  }
+}
+
 TEST_F(RetentionOfThree, empties_a_quiet_partition_on_every_member_and_it_goes_on_at_its_end) {
   ASSERT_NO_FATAL_FAILURE(upgrade());
   ASSERT_NO_FATAL_FAILURE(append_at(now(), 5));

@@ -59,8 +59,8 @@ inline constexpr std::uint8_t kEntryKindMax = 17;
 // This bit of EntryHeader::flags means that the body has a block of event ids after the record batch. An
 // event id identifies a record for deduplication (see esc/dedup/id_block.h).
 inline constexpr std::uint8_t kEntryHasIds = 0x01;
-// This bit means that the timestamp includes a downtime that may be a wrong clock. Such an entry expires no
-// producer state.
+// This bit means that the timestamp includes a downtime that may be a wrong clock. It is written at every
+// feature level, because earlier releases ignore it.
 inline constexpr std::uint8_t kEntryTimeInDoubt = 0x02;
 
 struct EntryHeader {

@@ -113,7 +113,7 @@ Index ReplicatedLog::fill(const FrameRing::Allocation& allocation, logfmt::Entry
   header.partition = partition.value();
   header.index = index.value();
   header.timestamp_ms = context_.time();
-  if (context_.level >= kLevelOfClockSteps && context_.clock.doubts_downtime(context_.now))
+  if (header.timestamp_ms - context_.clock.expiry_time(context_.now) > RaftGroupClock::kLongDowntimeMs)
     header.flags = logfmt::kEntryTimeInDoubt;
   if (kind == logfmt::EntryKind::noop) header.level_max = context_.options.level_max.value();
   logfmt::store_entry_header(allocation.entry, header);

@@ -41,7 +41,7 @@ struct ProducerKey {
 struct ProducerBatch {
   ProducerKey key;
   std::int16_t epoch = -1;
-  bool time_in_doubt = false;  // see logfmt::kEntryTimeInDoubt
+  bool time_in_doubt = false;  // the batch expires no other producer (logfmt::kEntryTimeInDoubt)
   SequencedBatch batch;
 };
 

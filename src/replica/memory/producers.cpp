@@ -55,7 +55,9 @@ void Producers::lose_leadership() {
   block_entry_ = Index(0);
 }
 
-void Producers::commit(const ProducerBatch& batch) {
+void Producers::commit(ProducerBatch batch) {
+  if (context_.level < kLevelOfClockSteps)
+    batch.time_in_doubt = false;  // all replicas must expire the same state
   committed_.apply(batch, capacity());
   pending_.committed(batch.key, batch.batch.index);
 }

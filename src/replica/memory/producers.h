@@ -42,7 +42,7 @@ class Producers {
 
   // --- all replicas ---
 
-  void commit(const ProducerBatch& batch);
+  void commit(ProducerBatch batch);
   void commit(Index entry, const ProducerIdBlock& block);
   void forget(PartitionId partition);
   [[nodiscard]] std::vector<ProducerInfo> of(PartitionId partition) const;
