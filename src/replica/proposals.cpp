@@ -31,8 +31,11 @@ std::expected<Appended, Errc> Proposals::append_batch(Partition& partition, Byte
   if (const Errc code = accepting(); code != Errc::ok) return std::unexpected(code);
   if (partition.deleted()) return std::unexpected(Errc::not_found);
   if (partition.leaving()) return std::unexpected(Errc::not_leader);
-  // The local clock may be wrong. The other voters send their readings right after they connect.
-  if (partition.log_append_time() && !group_.context.clock.heard() && group_.expected_voters().size() > 1)
+  // The local clock may be wrong. The other voters send their readings right after they connect. If two
+  // clocks differ and no earlier time is known, a third one must decide.
+  const RaftGroupClock& clock = group_.context.clock;
+  if (partition.log_append_time() && !(clock.heard() && clock.is_known()) &&
+      group_.expected_voters().size() > 1)
     return std::unexpected(Errc::not_leader);
   auto sequenced = producer_batch(partition.id(), batch);
   if (sequenced) {
