@@ -141,6 +141,7 @@ Status Recovery::open_log(wal::RecoveryReport& report) {
     opened.error().message += "; there is no " + Checkpointer::path(context.options.data_directory);
   if (!opened) return std::unexpected(std::move(opened.error()));
   parts_.log.open(std::move(*opened));
+  if (checkpoint_.log_ms == 0 && report.covered_entry) note_time(*report.covered_entry);
   const RaftGroupId group = context.options.id;
   if (report.torn_tail) {
     context.logger.warn("wal_torn_tail",
@@ -159,6 +160,12 @@ Status Recovery::open_log(wal::RecoveryReport& report) {
 void Recovery::adopt_empty_log(std::unique_ptr<wal::Log> wal) {
   parts_.log.open(std::move(wal));
   if (checkpoint_.installed) parts_.log.begin_behind(checkpoint_.through, checkpoint_.through_term);
+}
+
+void Recovery::note_time(const logfmt::EntryHeader& entry) {
+  newest_time_ = std::max(newest_time_, entry.timestamp_ms);
+  if ((entry.flags & logfmt::kEntryTimeInDoubt) == 0)
+    certain_time_ = std::max(certain_time_, entry.timestamp_ms);
 }
 
 Status Recovery::replay(const wal::RecoveredFrame& frame) {
@@ -180,9 +187,7 @@ Status Recovery::replay(const wal::RecoveredFrame& frame) {
     const Index index(entry->header.index);
     if (!readable(*entry, options.level_max))
       return fail(Errc::unsupported, rejection_of(*entry, options.id, options.level_max));
-    newest_time_ = std::max(newest_time_, entry->header.timestamp_ms);
-    if ((entry->header.flags & logfmt::kEntryTimeInDoubt) == 0)
-      certain_time_ = std::max(certain_time_, entry->header.timestamp_ms);
+    note_time(entry->header);
     if (index <= checkpoint_.through) continue;
     if (runs_.empty() || runs_.back().term != frame.term) runs_.push_back({index, frame.term});
     if (Status status = replay(*entry, frame.term, frame.payload.size() - entry->position); !status)

@@ -34,6 +34,7 @@ class Recovery {
   void activate(Nanos now);
   void open_links();
 
+  void note_time(const logfmt::EntryHeader& entry);
   [[nodiscard]] Status replay(const wal::RecoveredFrame& frame);
   [[nodiscard]] Status replay(const logfmt::EntryView& entry, Term term, std::uint64_t bytes_left);
   [[nodiscard]] Status make_room_for(const logfmt::EntryView& entry);
@@ -50,7 +51,7 @@ class Recovery {
   std::vector<raft::ConfigurationEntry> configurations_;
   Index last_index_;
   std::uint64_t entries_ = 0;
-  WallMs newest_time_ = 0;   // newest entry timestamp, including entries that the checkpoint covers
+  WallMs newest_time_ = 0;   // the newest time in the checkpoint and the WAL
   WallMs certain_time_ = 1;  // the same without kEntryTimeInDoubt; it starts at 1, because 0 means unknown
 };
 

@@ -196,7 +196,10 @@ Status Opener::see_frame(const logfmt::FrameHeader& header, ByteView payload,
   known_ = std::max(end_, after_);
   if (entries) note_entries(header);
   if (reset) note_reset(header);
-  if (end_ <= after_ && !supersedes) return {};
+  if (end_ <= after_ && !supersedes) {
+    if (const auto entry = logfmt::EntryReader(payload).next()) report_.covered_entry = entry->header;
+    return {};
+  }
   return on_frame({.kind = reset ? RecoveredFrame::Kind::reset : RecoveredFrame::Kind::entries,
                    .lsn = Lsn{header.lsn},
                    .term = Term{header.term},

@@ -148,7 +148,21 @@ TEST_P(RetentionOfNodes, a_jump_across_a_restart_expires_no_producer_for_an_hour
   EXPECT_FALSE(is_duplicate(1));
 }
 
-// At feature level 1, a checkpoint has no time, so a replica takes it from the entries after the checkpoint.
+// At feature level 1, a checkpoint has no time, so a replica takes it from the WAL.
+TEST_F(RetentionOfThree, a_jump_pauses_expiry_although_a_checkpoint_without_a_time_covers_all_entries) {
+  ASSERT_NO_FATAL_FAILURE(append_at(now(), 20));
+  world.run_for(5 * kSecond);
+  for (const auto& node : world.nodes) {
+    node->crash();
+    node->host_clock.wall_start_ms += 48 * kHour;
+  }
+  world.boot_all();
+  ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
+  limit({.ms = 24 * kHour, .bytes = -1});
+  world.run_for(5 * kSecond);
+  EXPECT_TRUE(starts_everywhere_at(Offset(0)));
+}
+
 TEST_F(RetentionOfThree, a_second_restart_does_not_end_the_pause_without_a_saved_time) {
   ASSERT_NO_FATAL_FAILURE(append_at(now(), 20));
   world.run_for(5 * kSecond);

@@ -35,6 +35,7 @@
 #include "esc/base/units.h"
 #include "esc/io/clock.h"
 #include "esc/io/disk.h"
+#include "esc/logfmt/entry.h"
 
 namespace esc::wal {
 
@@ -142,6 +143,8 @@ struct RecoveryReport {
   Term last_term;  // term of last_index
   // The term of the last entry that the checkpoint covers, or 0 if the WAL does not hold that entry.
   Term after_term;
+  // The first entry of the last frame that the checkpoint covers. The callback does not get such frames.
+  std::optional<logfmt::EntryHeader> covered_entry;
   Index commit;       // highest commit index in any valid frame, or 0 if unknown
   Index reset_index;  // index of the last reset, or 0 if there is none
   std::uint64_t frames = 0;
