@@ -58,6 +58,8 @@ class RaftGroupClock {
   [[nodiscard]] WallMs time(Nanos now) const { return distance_ + now / kMillisecond; }
   // Returns log time without a downtime that is still in doubt. Decisions to delete use this time.
   [[nodiscard]] WallMs expiry_time(Nanos now) const;
+  // Returns true if log time includes a long downtime that expiry_time() still omits.
+  [[nodiscard]] bool is_in_doubt(Nanos now) const { return time(now) - expiry_time(now) > kLongDowntimeMs; }
   // Returns the current pause, or nullopt.
   [[nodiscard]] std::optional<ExpiryPause> pause(Nanos now) const;
   // Returns how far the agreed time is ahead of log time because of forward steps.

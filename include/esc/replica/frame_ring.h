@@ -90,6 +90,12 @@ struct Frame : wal::FrameWrite {
   std::uint32_t unsettled = 0;  // entries whose `settled` is false
 };
 
+// Descriptors that a follower keeps free when it accepts entries, and the part of a small ring that they
+// describe.
+inline constexpr std::uint64_t kEntriesSpare = 64;
+inline constexpr std::uint64_t kFramesSpare = 8;
+inline constexpr std::uint64_t kBytesSpare = kFramesSpare * kBlockBytes;
+
 class FrameRing {
  public:
   // `frame_bytes_max` bounds one frame, header and padding included.

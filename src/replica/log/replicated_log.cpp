@@ -13,9 +13,6 @@ namespace {
 
 // The number of frames that batches must leave free for commands.
 constexpr std::uint64_t kReservedFrames = 1;
-// Descriptors that a follower keeps free when it accepts entries.
-constexpr std::uint64_t kEntriesSpare = 64;
-constexpr std::uint64_t kFramesSpare = 8;
 
 // Returns true if the entries may use the ring's reserve, because they are needed to commit or delete the
 // data that fills it.
@@ -113,8 +110,7 @@ Index ReplicatedLog::fill(const FrameRing::Allocation& allocation, logfmt::Entry
   header.partition = partition.value();
   header.index = index.value();
   header.timestamp_ms = context_.time();
-  if (header.timestamp_ms - context_.clock.expiry_time(context_.now) > RaftGroupClock::kLongDowntimeMs)
-    header.flags = logfmt::kEntryTimeInDoubt;
+  if (context_.clock.is_in_doubt(context_.now)) header.flags = logfmt::kEntryTimeInDoubt;
   if (kind == logfmt::EntryKind::noop) header.level_max = context_.options.level_max.value();
   logfmt::store_entry_header(allocation.entry, header);
   logfmt::zero_entry_padding(allocation.entry, body_bytes);
@@ -339,7 +335,7 @@ raft::Window ReplicatedLog::window() {
   const std::uint64_t frame = ring_.frame_bytes_max();
   // The window excludes the reserve, a frame that the end of the buffer may waste, and an eighth for padding.
   const auto offered = [frame](std::uint64_t bytes) {
-    return (bytes - std::min(bytes, (kReservedFrames + 1) * frame)) / 8 * 7;
+    return (bytes - std::min(bytes, std::max((kReservedFrames + 1) * frame, kBytesSpare))) / 8 * 7;
   };
   const FrameRing::Available available = ring_.available();
   raft::Window result{

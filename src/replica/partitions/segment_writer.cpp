@@ -134,10 +134,11 @@ void SegmentWriter::defer_small_backlogs() {
   }
 }
 
-// A follower must keep room for the largest message plus two frames.
+// A follower must keep room for the largest message plus two frames, and for its spare descriptors.
 std::uint64_t SegmentWriter::held_percent_max() const {
-  const std::uint64_t spare =
-      std::min(std::uint64_t{400} * ring_.frame_bytes_max() / ring_.capacity(), std::uint64_t{100});
+  const std::uint64_t two_frames = 2 * std::uint64_t{ring_.frame_bytes_max()};
+  const std::uint64_t bytes = two_frames + std::max(two_frames, kBytesSpare);
+  const std::uint64_t spare = std::min(100 * bytes / ring_.capacity(), std::uint64_t{100});
   return std::min(kHeldPercent, 100 - spare);
 }
 
