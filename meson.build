@@ -24,6 +24,9 @@ if get_option('unity') == 'on'
   # a compiler cache serves every clone.
   add_project_arguments('-ffile-prefix-map=' + meson.project_build_root() + '=.', language: 'cpp')
 endif
+# A libstdc++ that was configured for an old glibc, such as conda-forge's, measures the timeouts of condition variables with the
+# wall clock. A step of that clock would then stall the threads that wait, or wake them too early.
+add_project_arguments('-D_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1', language: 'cpp')
 add_project_arguments('-DESC_VERSION="' + meson.project_version() + '"', language: 'cpp')
 
 python = find_program('python3', version: '>=3.15')
