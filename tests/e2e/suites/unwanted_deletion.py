@@ -2,6 +2,7 @@
 
 import struct
 import time
+from pathlib import Path
 
 from harness import records as rec
 from harness.archives import ArchiveCluster
@@ -156,3 +157,14 @@ def a_removal_below_the_replication_factor_needs_a_flag_and_degrades_the_cluster
     cluster.nodes.pop().stop()
     await_status(context, cluster, "under-replicated and lack 1 replica,")
     check(esctl.start("cluster", "status").wait() != 0, "the cluster is healthy")
+
+
+@test()
+def timeouts_of_background_threads_ignore_the_wall_clock(context: Context) -> None:
+    """The kernel does not see the shift, so a deadline by the wall clock has always passed, and the thread spins."""
+    node = ArchiveCluster(context, 1, now=int(time.time()) - MONTH).start()[1]
+    time.sleep(2)
+    threads = [task for task in Path(f"/proc/{node.process.pid}/task").iterdir() if (task / "comm").read_text() == "esc-host\n"]
+    check_equal(len(threads), 1, "the threads that check the host once a minute")
+    cpu_ms = int((threads[0] / "schedstat").read_text().split()[0]) // 10**6
+    check(cpu_ms < 100, f"the idle thread has used {cpu_ms} ms of CPU time")
