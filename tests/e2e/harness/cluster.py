@@ -18,6 +18,9 @@ SECRET = "e2e-cluster-secret-0123456789"
 TUNING = "[tuning]\ncores = 1\npin = 'off'\n"
 # For tests that need the same leaders for a while: with the defaults, a short pause of the CPU or the disk causes an election.
 STEADY = TUNING + "[tuning.raft]\nelection_min_ms = 1000\nelection_max_ms = 1500\ndisk_stall_ms = 5000\n"
+# With the default WAL segments, each node fills 200 MB with zeros when it starts. The suites of failures and storage keep them.
+DEFAULT_WAL_SUITES = ("bit_rot/", "cluster/", "disk_faults/", "failover/", "long_messages/", "partitions/", "upgrade/")
+SHORT_WAL_SEGMENTS = "[tuning.wal]\nsegment_bytes = '4MiB'\n"
 
 
 class Node(Escd):
@@ -74,7 +77,9 @@ class Cluster:
     def configure(self, node, secret=SECRET, cluster_id="e2e"):
         peers = ", ".join(f'{{ id = {n.number}, peer = "{n.host}:{n.peer_port}", kafka = "{n.bootstrap}" }}'
                           for n in self.nodes)
-        node.config.write_text(f"groups = {self.groups}\n[node]\nid = {node.number}\n[cluster]\nid = '{cluster_id}'\n"
+        unchanged = self.context.long or self.context.name.startswith(DEFAULT_WAL_SUITES) or "[tuning.wal]" in self.tuning
+        wal = "" if unchanged else SHORT_WAL_SEGMENTS
+        node.config.write_text(f"groups = {self.groups}\n{wal}[node]\nid = {node.number}\n[cluster]\nid = '{cluster_id}'\n"
                                f"secret = '{secret}'\nnodes = [{peers}]\n{self.tuning}")
 
     def grow(self):
