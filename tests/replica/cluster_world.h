@@ -250,7 +250,8 @@ inline std::expected<Appended, Errc> append_record(ClusterNode& at, std::size_t 
                                                    const wire::BatchOptions& options = {}) {
   std::vector<std::byte> buffer(bytes + 256);
   wire::BatchBuilder builder(buffer, options);
-  const std::vector<std::byte> value(bytes, kValueByte);
+  std::vector<std::byte> value(bytes);
+  std::fill(value.begin(), value.end(), kValueByte);  // without optimization, the constructor fills slowly
   EXPECT_TRUE(builder.append(1, {}, wire::NullableBytes(ByteView(value))));
   return at.group->append_batch(*at.group->find(kLogged), builder.finish());
 }
