@@ -1,4 +1,4 @@
-module_sources = files('assert.cpp', 'base64.cpp', 'crc32c.cpp', 'moment.cpp', 'name_patterns.cpp', 'bug_injection.cpp', 'point.cpp', 'prng.cpp', 'quantity.cpp', 'result.cpp', 'saved_text.cpp', 'sorting.cpp',
+module_sources = files('assert.cpp', 'base64.cpp', 'crc32c.cpp', 'host_port.cpp', 'moment.cpp', 'name_patterns.cpp', 'bug_injection.cpp', 'point.cpp', 'prng.cpp', 'quantity.cpp', 'result.cpp', 'saved_text.cpp', 'sorting.cpp',
   'text.cpp')
 module_deps = [dep_isal]
 # fmt is a library of its own, so that it is compiled once and not with every edit of this module.
