@@ -12,7 +12,7 @@ from audience import http_port, search
 from servers import Servers, steal_percent, stolen_and_all_ticks
 
 TOPIC = "searched"
-FILL = ["--partitions", "8", "--batch-events", "64", "--window", "16", "--connections", "4", "--warm-up", "0", "--duration", "8"]
+FILL = ["--partitions", "8", "--batch-records", "64", "--window", "16", "--connections", "4", "--warm-up", "0", "--duration", "8"]
 PIECE = 1 << 20
 AT_REST_S = 2  # until everything is in its files
 

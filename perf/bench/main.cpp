@@ -46,12 +46,6 @@ void add_choice(CLI::App& app, const std::string& name, T& value, const std::map
       ->type_name(names);
 }
 
-// Accepts the name that an option had in earlier releases. The empty group hides it from the help.
-template <class T>
-CLI::Option& add_alias(CLI::App& app, const std::string& name, T& value) {
-  return *app.add_option(name, value)->group("");
-}
-
 void add_common(CLI::App& app, Options& o) {
   app.add_option("-b,--bootstrap", o.bootstrap, "Bootstrap brokers; one is enough")
       ->envname("ESC_BOOTSTRAP")
@@ -121,7 +115,6 @@ void add_stream(CLI::App& app, Options& o) {
   app.add_option("-s,--record-bytes", o.event_bytes, "Size of each record's value")
       ->check(CLI::Range(kEventBytesMin, 1'000'000u))
       ->capture_default_str();
-  add_alias(app, "--event-bytes", o.event_bytes).check(CLI::Range(kEventBytesMin, 1'000'000u));
   app.add_option("-r,--rate", o.rate,
                  "Open loop: records per second. Latency is measured from each record's intended send time")
       ->check(CLI::NonNegativeNumber);
@@ -141,7 +134,6 @@ void add_load(CLI::App& app, Options& o, std::string& preset) {
   app.add_option("--batch-records", o.batch_events, "Records per batch; a maximum in an open loop")
       ->check(CLI::Range(1u, 100'000u))
       ->capture_default_str();
-  add_alias(app, "--batch-events", o.batch_events).check(CLI::Range(1u, 100'000u));
   app.add_option("--request-batches", o.request_batches,
                  "Closed loop: batches per request, each for a different partition")
       ->check(CLI::Range(1u, 10'000u))
@@ -163,7 +155,6 @@ void add_load(CLI::App& app, Options& o, std::string& preset) {
       ->capture_default_str();
   app.add_option("-n,--records", o.events,
                  "Stop after this many records in total, unless --duration ends first");
-  add_alias(app, "--events", o.events);
   app.add_flag("--spin", o.spin, "Poll the sockets instead of sleeping (needs a dedicated CPU)");
 }
 

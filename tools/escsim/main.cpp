@@ -115,10 +115,6 @@ int run(int argc, char** argv) {
                "Count the seeds that hit each probe, and fail if none hit a required one");
   app.add_flag("--keep-going", options.farm.keep_going, "Do not stop at the first failing seed");
   app.add_flag("--logs", options.logs, "With --seed, print the server logs on standard error");
-  // Aliases from earlier releases. The empty group hides them from the help.
-  app.add_option("--plant", options.injected_bug)->group("");
-  app.add_flag("--list-plants", options.list_injected_bugs)->group("");
-  app.add_flag("--check-plants", options.check_injected_bugs)->group("");
   CLI11_PARSE(app, argc, argv);
   if (options.list_injected_bugs) return list_injected_bugs();
   if (const Features modes = options.farm.simulation.features.without(kOrdinaryFeatures);

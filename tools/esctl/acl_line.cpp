@@ -86,9 +86,7 @@ void add_acl(CLI::App& root, Options& options, Command& chosen) {
       "EXAMPLES\n"
       "  esctl acl list --user alice\n"
       "  esctl acl list --topic orders");
-  list->callback([&options, &chosen, about] {
-    chosen = [&options, about] { return plain(acl_list(options, *about)); };
-  });
+  list->callback(choose(chosen, acl_list, options, about));
   constexpr auto kAllow = auth::Permission::allow;
   constexpr const char* kShortcuts =
       "\n"

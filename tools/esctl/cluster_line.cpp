@@ -137,9 +137,7 @@ void add_cluster_split(CLI::App& parent, const Options& options, Command& chosen
       "EXAMPLES\n"
       "  esctl cluster split 1\n"
       "  esctl cluster split 1 --topic orders");
-  app->callback([&options, &chosen, split] {
-    chosen = [&options, split] { return plain(cluster_split(options, *split)); };
-  });
+  app->callback(choose(chosen, cluster_split, options, split));
 }
 
 }  // namespace
@@ -150,20 +148,19 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
   add_cluster_status(*app, options, chosen);
   app->add_subcommand("disk",
                       "Show disk usage and growth by topic, and estimate when the disks will be full.")
-      ->callback([&options, &chosen] { chosen = [&options] { return plain(cluster_disk(options)); }; });
+      ->callback(choose(chosen, cluster_disk, options));
   add_cluster_slow(*app, options, chosen);
   app->add_subcommand("balance", "Transfer the leadership of each Raft group to its preferred leader.")
       ->footer(
           "\n"
           "The cluster does this automatically a few seconds after a node has caught up.\n"
           "The exit code is 5 if a preferred leader cannot be elected yet.")
-      ->callback([&options, &chosen] { chosen = [&options] { return plain(cluster_balance(options)); }; });
+      ->callback(choose(chosen, cluster_balance, options));
   app->add_subcommand("placement", "Show the nodes of each Raft group, and the progress of moves and splits.")
-      ->callback([&options, &chosen] { chosen = [&options] { return plain(cluster_placement(options)); }; });
+      ->callback(choose(chosen, cluster_placement, options));
   add_cluster_move(*app, options, chosen);
   add_cluster_split(*app, options, chosen);
   auto* groups = app->add_subcommand("raft-groups", "Show or increase the number of Raft groups.");
-  groups->alias("groups");
   auto number = std::make_shared<std::int32_t>(0);
   groups->add_option("NUMBER", *number, "New number of Raft groups; it cannot be reduced")
       ->check(CLI::Range(1, 1'000'000));
@@ -175,9 +172,7 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
       "EXAMPLES\n"
       "  esctl cluster raft-groups\n"
       "  esctl cluster raft-groups 5");
-  groups->callback([&options, &chosen, number] {
-    chosen = [&options, number] { return plain(cluster_groups(options, *number)); };
-  });
+  groups->callback(choose(chosen, cluster_groups, options, number));
   auto* upgrade = app->add_subcommand("upgrade", "Show the cluster's feature level, or finalize an upgrade.");
   auto finalizes = std::make_shared<bool>(false);
   upgrade->add_flag("--finalize", *finalizes,
@@ -187,9 +182,7 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
       "Until you finalize an upgrade, you can downgrade a node by starting the previous release on the same\n"
       "data. There is no deadline for finalizing. Without --finalize, the command changes nothing.\n"
       "With --finalize, the exit code is 1 if a node does not support the new feature level.");
-  upgrade->callback([&options, &chosen, finalizes] {
-    chosen = [&options, finalizes] { return plain(cluster_upgrade(options, *finalizes)); };
-  });
+  upgrade->callback(choose(chosen, cluster_upgrade, options, finalizes));
 }
 
 }  // namespace esc::esctl

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "esc/base/host_port.h"
 #include "esc/base/moment.h"
 #include "esc/base/quantity.h"
 
@@ -15,12 +16,7 @@ Result<ExitCode> plain(const Status& status) {
 }
 
 std::string check_one_address(const std::string& text) {
-  const auto colon = text.rfind(':');
-  const auto port = colon == std::string::npos ? "" : text.substr(colon + 1);
-  if (colon != std::string::npos && colon > 0 && !port.empty() && port.size() <= 5 &&
-      port.find_first_not_of("0123456789") == std::string::npos && std::stoul(port) <= UINT16_MAX) {
-    return {};
-  }
+  if (split_host_port(text)) return {};
   return fmt::format("'{}' is not HOST:PORT, for example 127.0.0.1:9092", text);
 }
 

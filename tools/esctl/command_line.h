@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <vector>
 
 #include "commands.h"
@@ -18,6 +19,14 @@ namespace esc::esctl {
 using Command = std::function<Result<ExitCode>()>;
 // Converts the result of a command that has no special exit codes.
 [[nodiscard]] Result<ExitCode> plain(const Status& status);
+
+// Returns the CLI11 callback that selects the command run(options, *arguments...).
+template <class Run, class... Arguments>
+[[nodiscard]] std::function<void()> choose(Command& chosen, Run run, const Options& options,
+                                           const std::shared_ptr<Arguments>&... arguments) {
+  const Command command = [run, &options, arguments...] { return plain(run(options, *arguments...)); };
+  return [&chosen, command] { chosen = command; };
+}
 
 // These functions validate one HOST:PORT and a list of them. They return the error, or an empty string.
 [[nodiscard]] std::string check_one_address(const std::string& text);

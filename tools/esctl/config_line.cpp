@@ -24,9 +24,7 @@ void add_config(CLI::App& root, Options& options, Command& chosen) {
       "\n"
       "A setting has its Kafka name if there is one, and otherwise its escd.toml key. Secrets are never "
       "shown.");
-  show->callback([&options, &chosen, shown] {
-    chosen = [&options, shown] { return plain(config_show(options, *shown)); };
-  });
+  show->callback(choose(chosen, config_show, options, shown));
   auto* set = app->add_subcommand("set", "Set dynamic settings, which override the configuration files.");
   auto wanted = std::make_shared<ConfigChangeOptions>();
   set->add_option("SETTING", wanted->settings, "Settings to change")
@@ -52,9 +50,7 @@ void add_config(CLI::App& root, Options& options, Command& chosen) {
   remove->add_option("KEY", removed->settings, "Settings to remove")->required();
   add_node_option(remove, removed->node);
   add_socket(*remove, options);
-  remove->callback([&options, &chosen, removed] {
-    chosen = [&options, removed] { return plain(config_remove(options, *removed)); };
-  });
+  remove->callback(choose(chosen, config_remove, options, removed));
 }
 
 }  // namespace esc::esctl

@@ -19,8 +19,7 @@ void add_group_list(CLI::App& parent, const Options& options, Command& chosen) {
                 "Do not request the lag, which needs Describe on each consumer group")
       ->excludes("--sort");
   app->footer("\nLAG is the sum over all partitions. SECONDS is the age of the oldest unconsumed record.");
-  app->callback(
-      [&options, &chosen, list] { chosen = [&options, list] { return plain(group_list(options, *list)); }; });
+  app->callback(choose(chosen, group_list, options, list));
 }
 
 void add_group_reset(CLI::App& parent, const Options& options, Command& chosen) {
@@ -78,9 +77,7 @@ void add_group_delete(CLI::App& parent, const Options& options, Command& chosen)
       ->type_name("NAME")
       ->check(check_not_empty);
   app->footer("\nThe exit code is 1 if a consumer group has active members, and 3 if it does not exist.");
-  app->callback([&options, &chosen, groups, topic] {
-    chosen = [&options, groups, topic] { return plain(group_delete(options, *groups, *topic)); };
-  });
+  app->callback(choose(chosen, group_delete, options, groups, topic));
 }
 
 }  // namespace

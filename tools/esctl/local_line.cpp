@@ -17,7 +17,7 @@ void add_wal(CLI::App& root, const Options& options, Command& chosen) {
   dump->add_option("DIRECTORY", what->directory,
                    "Data directory of a node, or the directory of one Raft group")
       ->required();
-  dump->add_option("-g,--raft-group,--group", what->group, "Print only this Raft group");
+  dump->add_option("-g,--raft-group", what->group, "Print only this Raft group");
   dump->add_flag("-e,--entries", what->entries, "Also print every entry of every frame");
   dump->footer(
       "\n"
@@ -25,8 +25,7 @@ void add_wal(CLI::App& root, const Options& options, Command& chosen) {
       "write\n"
       "that a crash interrupted) is normal. Corruption is reported with its file and position, and the exit\n"
       "code is then 1.");
-  dump->callback(
-      [&options, &chosen, what] { chosen = [&options, what] { return plain(wal_dump(options, *what)); }; });
+  dump->callback(choose(chosen, wal_dump, options, what));
 }
 
 void add_dev(CLI::App& root, const Options& options, Command& chosen) {
@@ -59,8 +58,7 @@ void add_dev(CLI::App& root, const Options& options, Command& chosen) {
   common(add);
   add->footer(
       "\nA cluster without a replication factor gets the factor 3. To follow the moves, run esctl balance.");
-  add->callback(
-      [&options, &chosen, dev] { chosen = [&options, dev] { return plain(dev_add_node(options, *dev)); }; });
+  add->callback(choose(chosen, dev_add_node, options, dev));
   auto* down =
       app->add_subcommand("down", "Stop the nodes with SIGTERM, followed by SIGKILL after --timeout.");
   common(down);

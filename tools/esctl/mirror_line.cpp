@@ -88,9 +88,7 @@ void add_mirror_alter(CLI::App& parent, const Options& options, Command& chosen)
                                  wanted->name);
   add_mirror_definition(app, wanted.get(), false);
   app->footer("\nTo stop copying a topic or a consumer group, promote it.");
-  app->callback([&options, &chosen, wanted] {
-    chosen = [&options, wanted] { return plain(mirror_alter(options, *wanted)); };
-  });
+  app->callback(choose(chosen, mirror_alter, options, wanted));
 }
 
 void add_mirror_skip(CLI::App& parent, const Options& options, Command& chosen) {
@@ -107,9 +105,7 @@ void add_mirror_skip(CLI::App& parent, const Options& options, Command& chosen) 
       ->type_name("OFFSET")
       ->transform(decimal_from(0));
   app->add_flag("--yes", wanted->confirmed, "Do not ask for confirmation");
-  app->callback([&options, &chosen, wanted] {
-    chosen = [&options, wanted] { return plain(mirror_skip(options, *wanted)); };
-  });
+  app->callback(choose(chosen, mirror_skip, options, wanted));
 }
 
 void add_mirror_verify(CLI::App& parent, const Options& options, Command& chosen) {
@@ -168,9 +164,7 @@ void add_mirror_resync(CLI::App& parent, const Options& options, Command& chosen
   app->add_option("--topic", wanted->topic, "Name of the topic")->required()->type_name("TOPIC");
   app->add_flag("--yes", wanted->confirmed, "Do not ask for confirmation");
   app->footer("\nRecords that the source no longer has are lost permanently.");
-  app->callback([&options, &chosen, wanted] {
-    chosen = [&options, wanted] { return plain(mirror_resync(options, *wanted)); };
-  });
+  app->callback(choose(chosen, mirror_resync, options, wanted));
 }
 
 }  // namespace
@@ -186,31 +180,23 @@ void add_mirror(CLI::App& root, Options& options, Command& chosen) {
   const auto name = std::make_shared<std::string>();
   const auto flag = std::make_shared<bool>(false);
   add_mirror_create(*app, options, chosen);
-  app->add_subcommand("list", "List mirrors with their source and state.")->callback([&options, &chosen] {
-    chosen = [&options] { return plain(mirror_list(options)); };
-  });
+  app->add_subcommand("list", "List mirrors with their source and state.")
+      ->callback(choose(chosen, mirror_list, options));
   add_mirror_command(*app, "status", "Show the lag and the problems of a mirror.", *name)
-      ->callback([&options, &chosen, name, flag] {
-        chosen = [&options, name, flag] { return plain(mirror_status(options, *name, *flag)); };
-      })
+      ->callback(choose(chosen, mirror_status, options, name, flag))
       ->add_flag("--topics", *flag, "Also show each topic");
   add_mirror_alter(*app, options, chosen);
   add_mirror_verify(*app, options, chosen);
   add_mirror_promote(*app, options, chosen);
   add_mirror_command(*app, "pause", "Finish a round, and then pause copying.", *name)
-      ->callback([&options, &chosen, name, flag] {
-        chosen = [&options, name, flag] { return plain(mirror_pause(options, *name, *flag)); };
-      })
+      ->callback(choose(chosen, mirror_pause, options, name, flag))
       ->add_flag("--force", *flag, "Pause without a round, even if partitions have stopped");
-  add_mirror_command(*app, "resume", "Resume copying.", *name)->callback([&options, &chosen, name] {
-    chosen = [&options, name] { return plain(mirror_resume(options, *name)); };
-  });
+  add_mirror_command(*app, "resume", "Resume copying.", *name)
+      ->callback(choose(chosen, mirror_resume, options, name));
   add_mirror_resync(*app, options, chosen);
   add_mirror_skip(*app, options, chosen);
   add_mirror_command(*app, "delete", "Delete a mirror whose topics are promoted.", *name)
-      ->callback([&options, &chosen, name] {
-        chosen = [&options, name] { return plain(mirror_delete(options, *name)); };
-      });
+      ->callback(choose(chosen, mirror_delete, options, name));
 }
 
 }  // namespace esc::esctl

@@ -32,8 +32,7 @@ void add_node_add(CLI::App& parent, const Options& options, Command& chosen) {
       "The exit code is 5 if --timeout expires first. The node then continues to join in the background.\n\n"
       "EXAMPLES\n"
       "  esctl --timeout 120 node add --id 4 --peer 10.0.0.4:9192 --kafka 10.0.0.4:9092");
-  app->callback(
-      [&options, &chosen, node] { chosen = [&options, node] { return plain(node_add(options, *node)); }; });
+  app->callback(choose(chosen, node_add, options, node));
 }
 
 }  // namespace
@@ -43,7 +42,7 @@ void add_node(CLI::App& root, const Options& options, Command& chosen) {
   app->require_subcommand(1);
   auto* list =
       app->add_subcommand("list", "List nodes with their addresses, state and Raft group membership.");
-  list->callback([&options, &chosen] { chosen = [&options] { return plain(node_list(options)); }; });
+  list->callback(choose(chosen, node_list, options));
   add_node_add(*app, options, chosen);
   auto* remove =
       app->add_subcommand("remove", "Decommission a node and wait until it has left all Raft groups.");
@@ -66,11 +65,7 @@ void add_node(CLI::App& root, const Options& options, Command& chosen) {
       "background.\n\n"
       "EXAMPLES\n"
       "  esctl node remove --id 3");
-  remove->callback([&options, &chosen, id, no_wait, reduces] {
-    chosen = [&options, id, no_wait, reduces] {
-      return plain(node_remove(options, *id, *no_wait, *reduces));
-    };
-  });
+  remove->callback(choose(chosen, node_remove, options, id, no_wait, reduces));
 }
 
 void add_balance(CLI::App& root, const Options& options, Command& chosen) {
@@ -89,9 +84,7 @@ void add_balance(CLI::App& root, const Options& options, Command& chosen) {
       "EXAMPLES\n"
       "  esctl balance\n"
       "  esctl balance --replicas 3 --wait");
-  app->callback([&options, &chosen, wanted] {
-    chosen = [&options, wanted] { return plain(balance(options, *wanted)); };
-  });
+  app->callback(choose(chosen, balance, options, wanted));
 }
 
 }  // namespace esc::esctl

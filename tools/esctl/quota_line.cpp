@@ -25,15 +25,6 @@ void add_entity_options(CLI::App& command, QuotaOptions& quota) {
       ->type_name("ADDRESS");
 }
 
-using RunQuota = Status (*)(const Options&, const QuotaOptions&);
-
-void run_quota(CLI::App& command, const Options& options, Command& chosen,
-               const std::shared_ptr<QuotaOptions>& quota, RunQuota run) {
-  command.callback([&options, &chosen, quota, run] {
-    chosen = [&options, quota, run] { return plain(run(options, *quota)); };
-  });
-}
-
 }  // namespace
 
 void add_quota(CLI::App& root, Options& options, Command& chosen) {
@@ -51,7 +42,7 @@ void add_quota(CLI::App& root, Options& options, Command& chosen) {
   auto about = std::make_shared<QuotaOptions>();
   add_entity_options(*list, *about);
   list->footer("\nEXAMPLES\n  esctl quota list\n  esctl quota list --user alice");
-  run_quota(*list, options, chosen, about, &quota_list);
+  list->callback(choose(chosen, quota_list, options, about));
 
   auto* set =
       app->add_subcommand("set", "Set quotas for a user, a client id, both together, or an IP address.");
@@ -68,7 +59,7 @@ void add_quota(CLI::App& root, Options& options, Command& chosen) {
       "\nEXAMPLES\n  esctl quota set --user alice producer_byte_rate=1MB consumer_byte_rate=10MB\n"
       "  esctl quota set --user '*' request_percentage=50\n"
       "  esctl quota set --ip '*' connection_creation_rate=20");
-  run_quota(*set, options, chosen, wanted, &quota_set);
+  set->callback(choose(chosen, quota_set, options, wanted));
 
   auto* remove = app->add_subcommand("remove", "Remove quotas.");
   auto removed = std::make_shared<QuotaOptions>();
@@ -76,7 +67,7 @@ void add_quota(CLI::App& root, Options& options, Command& chosen) {
   add_entity_options(*remove, *removed);
   remove->footer(
       "\nEXAMPLES\n  esctl quota remove --user alice consumer_byte_rate\n  esctl quota remove --ip '*'");
-  run_quota(*remove, options, chosen, removed, &quota_remove);
+  remove->callback(choose(chosen, quota_remove, options, removed));
 }
 
 }  // namespace esc::esctl

@@ -178,9 +178,7 @@ void add_topic_send(CLI::App& parent, const Options& options, Command& chosen) {
       "The exit code is 3 if the topic does not exist.\n\n"
       "EXAMPLES\n"
       "  esctl topic send photos --key cat < cat.jpg");
-  app->callback([&options, &chosen, wanted] {
-    chosen = [&options, wanted] { return plain(topic_send(options, *wanted)); };
-  });
+  app->callback(choose(chosen, topic_send, options, wanted));
 }
 
 }  // namespace

@@ -17,17 +17,16 @@ constexpr std::string_view kDigits = "0123456789";
 constexpr std::string_view kHostCharacters =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:";
 
+bool begins_with_node_id(const std::string& text) {
+  const std::size_t equals = text.find('=');
+  return equals > 0 && equals <= 9 && text.find_first_not_of(kDigits) == equals;
+}
+
 // Refused while parsing, so that it is a usage error.
 std::string check_new_port(const std::string& text) {
-  const std::size_t equals = text.find('=');
-  const std::size_t colon = text.rfind(':');
-  const auto is_number = [&](std::size_t begin, std::size_t end) {
-    return begin < end && end - begin <= 9 && text.find_first_not_of(kDigits, begin) >= end;
-  };
-  const bool is_whole =
-      equals != std::string::npos && colon != std::string::npos && equals + 1 < colon &&
-      is_number(0, equals) && is_number(colon + 1, text.size()) &&
-      host_of(text.substr(equals + 1)).find_first_not_of(kHostCharacters) == std::string::npos;
+  const auto address = split_host_port(std::string_view(text).substr(text.find('=') + 1));
+  const bool is_whole = begins_with_node_id(text) && address &&
+                        address->host.find_first_not_of(kHostCharacters) == std::string::npos;
   return is_whole ? std::string()
                   : fmt::format("'{}' is not ID=HOST:PORT, for example 1=events-1.example.net:9093", text);
 }
@@ -35,9 +34,8 @@ std::string check_new_port(const std::string& text) {
 std::string check_certificate_name(const std::string& text) {
   const std::size_t equals = text.find('=');
   const std::string host = equals == std::string::npos ? text : text.substr(equals + 1);
-  const bool has_node = equals > 0 && equals <= 9 && text.find_first_not_of(kDigits) == equals;
-  const bool is_whole = (equals == std::string::npos || has_node) && !host.empty() && host.front() != '.' &&
-                        host.find_first_not_of(kHostCharacters) == std::string::npos &&
+  const bool is_whole = (equals == std::string::npos || begins_with_node_id(text)) && !host.empty() &&
+                        host.front() != '.' && host.find_first_not_of(kHostCharacters) == std::string::npos &&
                         std::ranges::count(host, ':') != 1;
   return is_whole
              ? std::string()
@@ -76,8 +74,8 @@ void add_certificate_options(CLI::App& app, const std::shared_ptr<SecureOptions>
 }
 
 void add_closing_options(CLI::App& app, const std::shared_ptr<SecureOptions>& requested) {
-  auto* close = app.add_flag("--enforce,--close", requested->closes,
-                             "Require TLS and authentication on the remaining ports");
+  auto* close =
+      app.add_flag("--enforce", requested->closes, "Require TLS and authentication on the remaining ports");
   app.add_flag("--force", requested->forces, "Skip the confirmation if clients still use the plaintext ports")
       ->needs(close);
   app.add_option("--since")

@@ -72,7 +72,6 @@ void add_topic_alter(CLI::App& parent, const Options& options, Command& chosen) 
 void add_topic_lead(CLI::App& parent, const Options& options, Command& chosen) {
   auto* app =
       parent.add_subcommand("set-leader", "Set the preferred leader of a topic's partitions, and elect it.");
-  app->alias("lead");
   auto lead = std::make_shared<TopicLeadOptions>();
   app->add_option("NAME", lead->topic, "Topic name")->required();
   app->add_option("--node", lead->node, "Id of the new leader")->required()->check(CLI::Range(1, 2147483647));
@@ -84,14 +83,12 @@ void add_topic_lead(CLI::App& parent, const Options& options, Command& chosen) {
       "the leader yet.\n\n"
       "EXAMPLES\n"
       "  esctl topic set-leader orders --node 2");
-  app->callback(
-      [&options, &chosen, lead] { chosen = [&options, lead] { return plain(topic_lead(options, *lead)); }; });
+  app->callback(choose(chosen, topic_lead, options, lead));
 }
 
 void add_topic_empty(CLI::App& parent, const Options& options, Command& chosen) {
   auto* app =
       parent.add_subcommand("delete-records", "Delete records from a topic without deleting the topic.");
-  app->alias("empty");
   auto topic = std::make_shared<TopicEmptyOptions>();
   app->add_option("NAME", topic->name, "Topic name")->required();
   app->add_option("--before", topic->before,
@@ -106,9 +103,7 @@ void add_topic_empty(CLI::App& parent, const Options& options, Command& chosen) 
       "EXAMPLES\n"
       "  esctl topic delete-records orders --execute\n"
       "  esctl topic delete-records orders --before 7d --execute");
-  app->callback([&options, &chosen, topic] {
-    chosen = [&options, topic] { return plain(topic_empty(options, *topic)); };
-  });
+  app->callback(choose(chosen, topic_empty, options, topic));
 }
 
 void add_topic_delete(CLI::App& parent, const Options& options, Command& chosen) {
@@ -121,9 +116,7 @@ void add_topic_delete(CLI::App& parent, const Options& options, Command& chosen)
       "EXAMPLES\n"
       "  esctl topic delete orders payments\n"
       "  esctl topic delete --regex 'test-.*' --execute");
-  app->callback([&options, &chosen, topics] {
-    chosen = [&options, topics] { return plain(topic_delete(options, *topics)); };
-  });
+  app->callback(choose(chosen, topic_delete, options, topics));
 }
 
 }  // namespace
@@ -135,16 +128,12 @@ void add_topic(CLI::App& root, const Options& options, Command& chosen) {
   auto* list = app->add_subcommand("list", "List topics with their partition count, id and size.");
   auto internal = std::make_shared<bool>(false);
   list->add_flag("--internal", *internal, "Include internal topics, whose names begin with __");
-  list->callback([&options, &chosen, internal] {
-    chosen = [&options, internal] { return plain(topic_list(options, *internal)); };
-  });
+  list->callback(choose(chosen, topic_list, options, internal));
   auto* describe = app->add_subcommand(
       "describe", "Show a topic's settings, and the leader, replicas and offsets of each partition.");
   auto topics = std::make_shared<NameSelection>();
   take_names(*describe, "NAME", "Topics to describe", *topics);
-  describe->callback([&options, &chosen, topics] {
-    chosen = [&options, topics] { return plain(topic_describe(options, *topics)); };
-  });
+  describe->callback(choose(chosen, topic_describe, options, topics));
   add_topic_alter(*app, options, chosen);
   add_topic_lead(*app, options, chosen);
   add_record_commands(*app, options, chosen);

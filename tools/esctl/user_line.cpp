@@ -76,9 +76,7 @@ void add_user_import(CLI::App& parent, const Options& options, Command& chosen) 
   app->footer(
       "\nKafka does not reveal passwords. Without --generate, a new user has none until you run\n"
       "esctl user password. Existing users stay unchanged. Nothing changes in Kafka.");
-  app->callback([&options, &chosen, from] {
-    chosen = [&options, from] { return plain(user_import(options, *from)); };
-  });
+  app->callback(choose(chosen, user_import, options, from));
 }
 
 }  // namespace
@@ -95,7 +93,7 @@ void add_user(CLI::App& root, Options& options, Command& chosen) {
       "node\n"
       "with --bootstrap and an administrator's credentials with --command-config.");
   app->add_subcommand("list", "List users with their role, lock state, SASL mechanisms and user groups.")
-      ->callback([&options, &chosen] { chosen = [&options] { return plain(user_list(options)); }; });
+      ->callback(choose(chosen, user_list, options));
   const auto with_password = [&](const char* command, const char* meaning,
                                  Status (*run)(const Options&, const UserPasswordOptions&)) {
     auto* sub = app->add_subcommand(command, meaning);

@@ -11,8 +11,6 @@ documents = get_option('datadir') / 'doc' / 'escd'
 install_data('copyright', install_dir: documents)
 install_data('../../CHANGELOG.md', install_dir: documents)
 install_data('kernel-bypass.conf', install_dir: get_option('datadir') / 'escd')
-# Earlier releases installed the drop-in under this name.
-install_symlink('lane.conf', pointing_to: 'kernel-bypass.conf', install_dir: get_option('datadir') / 'escd')
 install_subdir('monitoring', install_dir: get_option('datadir') / 'escd')
 install_subdir('../../docs', install_dir: documents, strip_directory: true, exclude_directories: ['man', 'decisions'])
 

@@ -175,7 +175,6 @@ Task<HandlerResult> v2_create_consumer(Call& call) {
   const auto commits = fields.truth("auto.commit.enable");
   const auto also_commits = fields.truth("enable.auto.commit");  // the name in Strimzi's bridge
   const auto wait_ms = fields.number("consumer.request.timeout.ms");
-  const auto old_wait_ms = fields.number("requestWaitMs");  // its older name
   const auto given_name = fields.text("name");
   const auto given_id = fields.text("id");
   const std::string name = given_id.value_or(given_name.value_or(new_name()));
@@ -189,8 +188,7 @@ Task<HandlerResult> v2_create_consumer(Call& call) {
                             .from_first = reset == "earliest",
                             .auto_commit = commits.value_or(also_commits.value_or(true)),
                             .isolation = isolation};
-  if (const auto given = wait_ms ? wait_ms : old_wait_ms)
-    options.wait = std::min(*given, kWaitMsMax) * kMillisecond;
+  if (wait_ms) options.wait = std::min(*wait_ms, kWaitMsMax) * kMillisecond;
   const bool elsewhere = (given_id || given_name) && co_await is_elsewhere(call, name);
   if (elsewhere)
     co_return reject(409, 40902,

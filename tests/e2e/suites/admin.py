@@ -153,7 +153,7 @@ def many_changes_in_one_request_are_made_once_while_their_leader_moves(context):
         for number in itertools.cycle((2, 3, 1)):
             if over.wait(0.15):
                 return
-            moves.append(run_to_end(context.esctl, "-b", cluster.bootstrap, "topic", "lead", "t", "--node", str(number))[0])
+            moves.append(run_to_end(context.esctl, "-b", cluster.bootstrap, "topic", "set-leader", "t", "--node", str(number))[0])
 
     mover = threading.Thread(target=move, daemon=True)
     mover.start()

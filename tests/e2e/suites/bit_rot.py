@@ -264,7 +264,7 @@ def slow_clock_harms_no_event(context: Context, cluster: Cluster, offset: Path) 
     begin = now_ms()
     for topic, settings in ("stamped", {"message.timestamp.type": "LogAppendTime"}), ("timed", {}):
         cluster.create_topic(topic, 1, settings)
-        lead = context.esctl, "-b", cluster.bootstrap, "topic", "lead", topic, "--node", "2"
+        lead = context.esctl, "-b", cluster.bootstrap, "topic", "set-leader", topic, "--node", "2"
         eventually(lambda lead=lead: run_to_end(*lead)[0] == 0, 60, 0.5, "node 2 leads")
         cluster.produce(topic, 0, [b"by Kafka's protocol"])
         Web(web_port(cluster[2])).post(f"/topics/{topic}", {"records": [{"value": "by REST"}]},

@@ -315,5 +315,5 @@ def wal_dump_reads_a_live_and_a_dead_directory(context):
         entries = [e for g in document["groups"] for s in g["segments"] for f in s["frames"]
                    for e in f.get("entries", [])]
         check(sum(e["kind"] == "batch" for e in entries) >= 40, f"{state}: {len(entries)} entries")
-    code, _, errors = esctl(context, "wal", "dump", server.data_dir, "--group", "77")
+    code, _, errors = esctl(context, "wal", "dump", server.data_dir, "--raft-group", "77")
     check_equal(code, NOT_FOUND, f"an unknown group: {errors}")

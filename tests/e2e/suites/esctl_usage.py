@@ -126,11 +126,19 @@ def the_aliases_of_kafka_and_rpk_work(context: Context) -> None:
                             ("cluster health --help", "cluster status --help")):
         check_equal(esctl(*alias.split()), esctl(*standard.split()), alias)
     esctl.fails(USAGE, "did you mean topic?", "help", "topc")
-    check("--close" not in esctl("help", "secure"), "the help shows a former name")
     for shell in ("bash", "zsh", "fish"):
         check_equal(esctl("completion", shell), (ROOT / f"tools/package/completion.{shell}").read_text(), shell)
     script = 'source <("$0" completion bash); COMP_WORDS=("$0" topic con) COMP_CWORD=2; _escd esctl con topic; echo "${COMPREPLY[@]}"'
     check_equal(subprocess.check_output(["bash", "-c", script, context.esctl]), b"consume\n", "the completion")
+
+
+@test()
+def removed_names_are_usage_errors(context: Context) -> None:
+    esctl = Esctl(context)
+    for words, message in (("cluster groups 5", "no command 'esctl cluster groups'"), ("topic empty t", "no command 'esctl topic empty'"),
+                           ("topic lead t --node 1", "no command 'esctl topic lead'"), ("secure --close", "no option --close"),
+                           ("wal dump . --group 1", "no option --group")):
+        esctl.fails(USAGE, message, *words.split())
 
 
 READING_WORDS = ["read", "get", "see", "rest", "about", "report", "state", "leader", "alerts", "users", "producers", "raft-group", "review", "all"]

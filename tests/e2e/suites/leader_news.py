@@ -105,7 +105,7 @@ def librdkafka_gets_committed_offsets_after_its_coordinator_has_moved(context: C
 
     def move_coordinator() -> None:
         node = coordinator(cluster, "g") % 3 + 1
-        eventually(lambda: run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "topic", "lead", "t", "--node", str(node))[0] == 0,
+        eventually(lambda: run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "topic", "set-leader", "t", "--node", str(node))[0] == 0,
                    what="another node is chosen")
         eventually(lambda: cluster.reigns()[0][1] == node, what="another node coordinates")
 
@@ -129,7 +129,7 @@ def benchmark_while_leaders_move(context: Context, producing: list[str], verifyi
     with subprocess.Popen([bench[0], "produce", *bench[1:], *load], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as producer:
         moves = 0
         while producer.poll() is None:
-            run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "topic", "lead", "t", "--node", str(moves % 3 + 1))
+            run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "topic", "set-leader", "t", "--node", str(moves % 3 + 1))
             moves += 1
         check_equal(producer.returncode, 0, f"exit code of the producer: {producer.communicate()[0][-500:]}")
     code, out, err = run_to_end(bench[0], "verify", *bench[1:], "--topic", "t", "--ack-log", acks, *verifying)
@@ -140,7 +140,7 @@ def benchmark_while_leaders_move(context: Context, producing: list[str], verifyi
 
 @test(timeout=300)
 def the_benchmark_keeps_its_order_while_leaders_move(context: Context) -> None:
-    benchmark_while_leaders_move(context, ["--partitions", "4", "--events", "400000"], [])
+    benchmark_while_leaders_move(context, ["--partitions", "4", "--records", "400000"], [])
 
 
 @test(timeout=300)
@@ -160,7 +160,7 @@ def the_benchmark_looks_up_offsets_at_the_current_leader(context: Context) -> No
                "--consumers", "1", "--rate", "100", "--duration", "1", "--warm-up", "0", "--drain", "120", "--repeat", "3"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as bench:
         eventually(lambda: cluster.end_offset("t", 0) > 0, what="the first run has begun")
-        eventually(lambda: run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "topic", "lead", "t", "--node", str(next_leader))[0] == 0,
+        eventually(lambda: run_to_end(context.esctl, "-b", cluster.bootstrap, "topic", "set-leader", "t", "--node", str(next_leader))[0] == 0,
                    what="another node leads")
         output = bench.communicate()[0]
     check_equal(bench.returncode, 0, f"the exit code of esc-bench ({output[-500:]})")

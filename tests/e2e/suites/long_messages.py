@@ -88,7 +88,7 @@ def messages_reach_nodes_while_one_after_the_other_gets_larger_frames(context: C
                    "--set", "tuning.memory.budget_bytes=100MiB")
         node.wait_ready()
         for leader in cluster.nodes:
-            code, _, errors = run_to_end(context.esctl, "-b", cluster.bootstrap, "topic", "lead", "long", "--node", str(leader.number))
+            code, _, errors = run_to_end(context.esctl, "-b", cluster.bootstrap, "topic", "set-leader", "long", "--node", str(leader.number))
             check_equal(code, 0, errors)
             if paths:
                 send(cluster.bootstrap, "long", paths.pop(0))

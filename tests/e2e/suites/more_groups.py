@@ -1,4 +1,4 @@
-"""A living cluster gets more Raft groups, so that nodes that joined later lead: esctl cluster groups."""
+"""A living cluster gets more Raft groups, so that nodes that joined later lead: esctl cluster raft-groups."""
 
 import json
 import shutil
@@ -64,11 +64,11 @@ def nodes_that_joined_lead_once_a_living_cluster_has_more_groups(context: Contex
     eventually(lambda: min(committed(cluster, "g", "load", 3).values()) > 0, what="they have committed")
     check_equal(cluster.reigns()[3:], [], "groups beyond the first three")
 
-    refused = esctl(context, cluster, "cluster", "groups", "2", code=1)
+    refused = esctl(context, cluster, "cluster", "raft-groups", "2", code=1)
     check("cannot be reduced (now 3)" in refused, f"fewer groups: {refused}")
-    refused = esctl(context, cluster, "cluster", "groups", "1000", code=1)
+    refused = esctl(context, cluster, "cluster", "raft-groups", "1000", code=1)
     check("64 Raft groups at most" in refused, f"too many groups: {refused}")
-    said = esctl(context, cluster, "cluster", "groups", "5")
+    said = esctl(context, cluster, "cluster", "raft-groups", "5")
     check("5 configured, 5 in use" in said, f"the result: {said}")
     all_serve(context, cluster, 5)
     check(not any("starting_anew" in node.log() for node in cluster.nodes), "no node has restarted")
@@ -123,9 +123,9 @@ def a_node_that_was_away_a_blank_disk_an_old_copy_and_a_new_node_take_the_cluste
     check_equal(away.stop(), 0, "exit code of node 3")
     copy = f"{away.data_dir}.copy"
     shutil.copytree(away.data_dir, copy)
-    esctl(context, cluster, "cluster", "groups", "5")
+    esctl(context, cluster, "cluster", "raft-groups", "5")
     have_opened(cluster, 5)
-    check("Check that node 3 is up" in told(context, cluster, "groups")["to_do"], "what is to be done")
+    check("Check that node 3 is up" in told(context, cluster, "raft-groups")["to_do"], "what is to be done")
     load.wait_progress()
     away.spawn()
     away.wait_ready()
@@ -179,8 +179,8 @@ def the_cluster_is_healthy_while_added_raft_groups_wait_for_a_node(context: Cont
     cluster = Cluster(context, tuning=STEADY).start()
     obstacle = Path(cluster[3].data_dir, "group-4")
     obstacle.touch()
-    code, out, err = run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "--timeout", "5", "cluster", "groups", "5")
-    check(code == 0 and "raft_groups_not_opened" in out, f"cluster groups: {code} {out}{err}")
+    code, out, err = run_to_end(context.esctl, "--bootstrap", cluster.bootstrap, "--timeout", "5", "cluster", "raft-groups", "5")
+    check(code == 0 and "raft_groups_not_opened" in out, f"cluster raft-groups: {code} {out}{err}")
     check(cluster[3].wait_log("raft_groups_not_opened .*group-4"), "the log names the cause")
     eventually(lambda: is_healthy(context, cluster), 60, what="the cluster is healthy")
     for node in cluster.nodes:
@@ -195,7 +195,7 @@ def the_cluster_is_healthy_while_added_raft_groups_wait_for_a_node(context: Cont
 def added_raft_groups_do_not_take_the_last_disk_space(context: Context) -> None:
     disk = SmallDisk(context, 600)
     server = context.server(data_dir=disk.path / "data")
-    server.start("--groups", "1")
+    server.start("--raft-groups", "1")
     disk.fill(leave_mb=200)
     with server.connect() as client:
         check_equal(client.call("RaiseGroups", 0, {"groups": 2})["error_code"], 0, "the error code")
@@ -219,7 +219,7 @@ def pledge(node: Node, group: int, founders: list[int]) -> None:
 def a_group_that_waits_for_a_removed_node_begins_without_its_directories(context: Context) -> None:
     cluster = Cluster(context).start()
     check_equal(cluster[3].stop(), 0, "exit code of node 3")
-    esctl(context, cluster, "cluster", "groups", "4")
+    esctl(context, cluster, "cluster", "raft-groups", "4")
     have_opened(cluster, 4)
     for node in cluster.nodes[:2]:
         check_equal(node.stop(), 0, f"exit code of node {node.number}")
@@ -239,11 +239,11 @@ def a_group_that_waits_for_a_removed_node_begins_without_its_directories(context
 
 @test()
 def a_node_alone_gets_more_groups(context: Context) -> None:
-    server = context.start(*QUICK, "--groups", "1")
-    code, out, err = run_to_end(context.esctl, "--bootstrap", server.bootstrap, "--timeout", "60", "cluster", "groups", "3")
-    check(code == 0 and "3 configured, 3 in use" in out, f"cluster groups: {code} {out}{err}")
+    server = context.start(*QUICK, "--raft-groups", "1")
+    code, out, err = run_to_end(context.esctl, "--bootstrap", server.bootstrap, "--timeout", "60", "cluster", "raft-groups", "3")
+    check(code == 0 and "3 configured, 3 in use" in out, f"cluster raft-groups: {code} {out}{err}")
     server.stop()
-    server.start(*QUICK, "--groups", "1")
+    server.start(*QUICK, "--raft-groups", "1")
     with server.connect() as client:
         check_equal(len(client.call("NodeStatus", 0)["groups"]), 3, "groups after a restart")
     code, out, err = run_to_end(context.esctl, "--bootstrap", server.bootstrap, "cluster", "status")
@@ -258,7 +258,7 @@ def a_survivor_of_a_lost_majority_goes_on_while_new_groups_wait(context: Context
     for partition in range(3):
         cluster.produce("t", partition, [b"acknowledged"])
     check_equal(cluster[3].stop(), 0, "exit code of node 3")
-    esctl(context, cluster, "cluster", "groups", "5")
+    esctl(context, cluster, "cluster", "raft-groups", "5")
     survivor, *lost = cluster.nodes
     have_opened(cluster, 5)
     for node in cluster.alive():
@@ -284,7 +284,7 @@ def a_node_alone_with_more_groups_grows_into_a_cluster(context: Context) -> None
     first.config.write_text(f"groups = 1\n[kafka]\nlisten = '{first.bootstrap}'\n{cluster.tuning}")
     first.spawn()
     first.wait_ready()
-    esctl(context, cluster, "cluster", "groups", "3")
+    esctl(context, cluster, "cluster", "raft-groups", "3")
     have_opened(cluster, 3)
     cluster.create_topic("t", 3)
     for partition in range(3):

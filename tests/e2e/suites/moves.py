@@ -134,7 +134,7 @@ def a_move_to_a_stopped_node_is_shown_and_can_be_cancelled(context: Context) -> 
                            (("1", "1,2,2"), "more than once"), (("1", "--cancel"), "is not moving")):
         esctl.fails(FAILURE, message, "cluster", "move", *words)
     move(cluster, esctl, 1, 1, 2, 3)
-    esctl.fails(FAILURE, "has no replica", "topic", "lead", "orders", "--node", "4")
+    esctl.fails(FAILURE, "has no replica", "topic", "set-leader", "orders", "--node", "4")
     esctl.fails(FAILURE, "first move it", "node", "remove", "--id", "3")
     cluster[5].stop()
     Esctl(context, "--bootstrap", cluster.bootstrap, timeout=4).fails(TIMEOUT, "node 5 is unreachable", "cluster", "move", "1", "1,2,5")

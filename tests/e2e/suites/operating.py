@@ -150,10 +150,10 @@ def an_operator_chooses_who_leads(context: Context) -> None:
     cluster.create_topic("t", 3)
     cluster.settle()
     # A node that has just returned follows closely after some seconds.
-    eventually(lambda: run_to_end(context.esctl, "-b", cluster.bootstrap, "topic", "lead", "t", "--node", "2")[0] == 0, 60, 0.5,
+    eventually(lambda: run_to_end(context.esctl, "-b", cluster.bootstrap, "topic", "set-leader", "t", "--node", "2")[0] == 0, 60, 0.5,
                "node 2 takes over")
     eventually(lambda: cluster.leaders("t") == [2, 2, 2], 60, 0.2, "node 2 leads everything")
-    esctl(context, cluster, "topic", "lead", "t", "--node", "9", code=3)
+    esctl(context, cluster, "topic", "set-leader", "t", "--node", "9", code=3)
     esctl(context, cluster, "cluster", "balance")
     cluster.stop_all()
 

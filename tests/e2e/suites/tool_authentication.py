@@ -76,7 +76,7 @@ def client_certificates_work_and_failures_name_them(context: Context) -> None:
     librdkafka = [line.replace("\n", "\\n") for line in (f"ssl.certificate.pem={chain}", f"ssl.key.pem={key}")]
     for lines in (store, java, librdkafka):
         check_equal(list_topics(context, port, *TLS, *lines), "", lines[0])
-    bench(context, port, [*TLS, *store], "produce", "--events", "100", "--warm-up", "0")
+    bench(context, port, [*TLS, *store], "produce", "--records", "100", "--warm-up", "0")
 
     fails_with(context, port, "If the listener requires TLS")
     fails_with(context, port, "requires a TLS client certificate", *TLS)

@@ -364,7 +364,7 @@ def a_replaced_disk_learns_open_and_aborted_transactions_by_snapshot(context: Co
 def transactions_go_on_while_the_cluster_gets_more_groups(context: Context) -> None:
     cluster, reader = start(context)
     undecided = Undecided(cluster)
-    esctl(context, cluster, "cluster", "groups", "5")
+    esctl(context, cluster, "cluster", "raft-groups", "5")
     all_serve(context, cluster, 5)
     cluster.create_topic("wide", 5)
     undecided.check_open()
