@@ -36,8 +36,8 @@ def round_trip(network: Network, way: str, options: argparse.Namespace) -> Metri
     for number, cpu in zip((2, 1), sorted(os.sched_getaffinity(0)) * 2, strict=False):
         settings = settings_of(network, number, way)
         ends.append(subprocess.Popen([*network.prefixes[number], "taskset", "--cpu-list", str(cpu), str(options.build / ROUND_TRIP), str(number),
-                                      network.hosts[2 - number], way, settings.get("lane_device", "eth0"),
-                                      settings.get("lane_address", network.hosts[number - 1])], stdout=subprocess.PIPE, text=True))
+                                      network.hosts[2 - number], way, settings.get("datagram_device", "eth0"),
+                                      settings.get("datagram_address", network.hosts[number - 1])], stdout=subprocess.PIPE, text=True))
     said = [end.communicate()[0] for end in ends][1]
     if not said:
         raise RuntimeError(f"the round-trip measurement over {way} failed")

@@ -7,6 +7,7 @@
 #include "data_directory.h"
 #include "esc/catalog/setting_names.h"
 #include "esc/client/blocking_client.h"
+#include "esc/migration/setting_names.h"
 #include "esc/wire/api/describe_configs.h"
 #include "own_address.h"
 
@@ -62,7 +63,7 @@ Result<std::vector<ChangedSetting>> ask_at(const std::string& address, const Con
     const std::string_view key = catalog::file_key_of(setting.name);
     if (setting.config_source > kChangedMax || key.empty() || !setting.value) continue;
     changed.push_back({.key = std::string(key),
-                       .name = std::string(setting.name),
+                       .name = std::string(migration::standard_setting_name(setting.name)),
                        .value = catalog::file_value_of(setting.name, *setting.value)});
   }
   return changed;

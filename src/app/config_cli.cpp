@@ -3,7 +3,6 @@
 
 #include <CLI/CLI.hpp>
 
-#include "config_key.h"
 #include "esc/app/build_info.h"
 #include "esc/app/config.h"
 #include "esc/host/setting.h"
@@ -30,7 +29,7 @@ struct Shorthand {
   const char* option;
   const char* key;
   const char* placeholder;
-  const char* help;  // empty for an alias, which the help omits
+  const char* help;
 };
 
 constexpr Shorthand kShorthands[] = {
@@ -44,7 +43,6 @@ constexpr Shorthand kShorthands[] = {
     {"--node-id", "node.id", "N", "Id of this node in its cluster [1]"},
     {"--cores", "tuning.cores", "N", "Number of data cores [0: automatic]"},
     {"--raft-groups", "raft_groups", "N", "Initial number of Raft groups [chosen from the data cores]"},
-    {"--groups", "raft_groups", "N", ""},
     {"--pin", "tuning.pin", "MODE", "Pin data cores to CPUs: off, prefer, require"},
     {"--idle", "tuning.idle", "STRATEGY", "Idle strategy of the data cores: park, adaptive, spin"},
     {"--log-level", "log.level", "LEVEL", "Server log level: error, warn, info, debug"},
@@ -121,9 +119,7 @@ void declare(CLI::App& app, Parsed& parsed) {
   app.footer(kFooter);
   for (std::size_t i = 0; i < std::size(kShorthands); ++i) {
     const Shorthand& shorthand = kShorthands[i];
-    auto* option = app.add_option(shorthand.option, parsed.values[i], shorthand.help);
-    option->type_name(shorthand.placeholder);
-    if (*shorthand.help == '\0') option->group("");
+    app.add_option(shorthand.option, parsed.values[i], shorthand.help)->type_name(shorthand.placeholder);
   }
   app.add_option("-c,--config", parsed.config_file, "Configuration file (TOML)")->type_name("FILE");
   app.add_option("--profile", parsed.profile, "Tuning profile: laptop, ci, throughput, latency, or a file")
@@ -173,9 +169,6 @@ std::expected<CommandLine, CommandLineExit> parse_command_line(int argc, const c
   } catch (const CLI::ParseError& error) {
     return std::unexpected(usage_error(error.what()));
   }
-  if (app.count("--raft-groups") > 0 && app.count("--groups") > 0 &&
-      app["--raft-groups"]->results() != app["--groups"]->results())
-    return std::unexpected(usage_error(alias_conflict_message("--raft-groups", "--groups")));
   CommandLine command;
   if (parsed.print_plan) command.action = Action::print_plan;
   if (parsed.check_config) command.action = Action::check_config;

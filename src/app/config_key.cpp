@@ -1,22 +1,19 @@
-// Parses and prints the value of a configuration key.
+// Looks up a configuration key, and parses and prints its value.
 #include "config_key.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <vector>
 
 #include "esc/base/assert.h"
 #include "esc/base/moment.h"
 #include "esc/base/saved_text.h"
+#include "esc/migration/setting_names.h"
 
 namespace esc::app {
 namespace {
-
-std::string join(std::span<const std::string_view> words) {
-  std::string text;
-  for (const auto word : words) text += fmt::format("{}\"{}\"", text.empty() ? "" : ", ", word);
-  return text;
-}
 
 // Parses a number, size or duration. Returns nullopt if the value is invalid.
 std::optional<std::int64_t> number_of(const ConfigKey& key, const RawValue& value) {
@@ -50,6 +47,24 @@ Status not_accepted(const ConfigKey& key, std::string_view why) {
 
 }  // namespace
 
+const ConfigKey* find_config_key(std::string_view path) {
+  const auto keys = config_keys();
+  const auto key = std::ranges::find(keys, migration::standard_setting_name(path), &ConfigKey::path);
+  return key == keys.end() ? nullptr : &*key;
+}
+
+std::string unknown_key_message(std::string_view path) {
+  if (migration::standard_setting_name(path) == "kafka.when_isolated")
+    return "unknown key; this is a dynamic setting, so run esctl config set kafka.when_isolated=serve";
+  if (path != lower_case(path))
+    return fmt::format("unknown key; keys and sections are in lower case: {}", lower_case(path));
+  std::vector<std::string_view> names;
+  for (const ConfigKey& key : config_keys()) names.push_back(key.path);
+  const std::string near = did_you_mean(path, names);
+  if (!near.empty()) return fmt::format("unknown key; did you mean {}?", near);
+  return "unknown key; escd --print-config lists every key";
+}
+
 std::string accepted_values(const ConfigKey& key) {
   const std::string_view or_unlimited = key.may_be_unlimited ? ", or \"unlimited\"" : "";
   switch (key.kind) {
@@ -64,7 +79,7 @@ std::string accepted_values(const ConfigKey& key) {
                          kDurationUnits, key.unit_ns == kMillisecond ? "milliseconds" : "microseconds",
                          or_unlimited);
     case KeyKind::text: return fmt::format("a string of at most {} characters", key.high);
-    case KeyKind::choice: return join(key.choices);
+    case KeyKind::choice: return fmt::format("\"{}\"", fmt::join(key.choices, "\", \""));
     case KeyKind::address: return "\"HOST:PORT\" such as \"127.0.0.1:9092\" or \"[::1]:9092\"";
     case KeyKind::cpu_list: return "a list of CPU numbers such as \"2-5,8\", or \"\"";
     case KeyKind::listener_list:

@@ -47,7 +47,7 @@ struct ConfigKey {
 
 [[nodiscard]] std::span<const ConfigKey> config_keys();
 
-// Returns the key that has this standard name or alias, or null.
+// Returns the key that has this standard name or old name, or null.
 [[nodiscard]] const ConfigKey* find_config_key(std::string_view path);
 
 // Describes the accepted values, for example "an integer from 1 to 64".
@@ -65,8 +65,5 @@ struct ConfigKey {
 
 // Returns the error message for an unknown key, which suggests similar keys.
 [[nodiscard]] std::string unknown_key_message(std::string_view path);
-
-// Returns the error message for a key or option whose two names are set to different values.
-[[nodiscard]] std::string alias_conflict_message(std::string_view standard, std::string_view released);
 
 }  // namespace esc::app

@@ -119,44 +119,21 @@ ConfigKey listen_key() {
   return key;
 }
 
-ConfigKey advertise_key() {
-  ConfigKey key{.path = "kafka.advertise",
-                .kind = KeyKind::address,
-                .meaning =
-                    "Address that the node advertises to clients of kafka.listen. If empty, the node "
-                    "advertises the listen address."};
+// An optional address to which others connect.
+template <class Access>
+ConfigKey address_key(std::string_view path, Access, std::string_view meaning) {
+  ConfigKey key{.path = path, .kind = KeyKind::address, .meaning = meaning};
   key.get_text = [](const Config& config) {
-    return config.kafka.advertise ? to_string(*config.kafka.advertise) : std::string();
+    const std::optional<HostPort>& field = Access{}(const_cast<Config&>(config));
+    return field ? to_string(*field) : std::string();
   };
   key.set_text = [](Config& config, std::string_view value) -> Status {
-    config.kafka.advertise.reset();
+    Access{}(config).reset();
     if (value.empty()) return {};
-    auto address = parse_host_port(value);
-    if (!address) return std::unexpected(address.error());
-    if (address->port == 0) return fail(Errc::invalid_argument, "clients cannot connect to port 0");
-    config.kafka.advertise = *address;
-    return {};
-  };
-  return key;
-}
-
-ConfigKey peer_listen_key() {
-  ConfigKey key{.path = "peer.listen",
-                .kind = KeyKind::address,
-                .meaning =
-                    "Address on which this node accepts connections from other nodes. Set it if NAT or a "
-                    "proxy forwards the peer address in cluster.nodes to a different address. If empty, the "
-                    "node listens on that peer address."};
-  key.get_text = [](const Config& config) {
-    return config.peer.listen ? to_string(*config.peer.listen) : std::string();
-  };
-  key.set_text = [](Config& config, std::string_view value) -> Status {
-    config.peer.listen.reset();
-    if (value.empty()) return {};
-    auto address = parse_host_port(value);
-    if (!address) return std::unexpected(address.error());
-    if (address->port == 0) return fail(Errc::invalid_argument, "the other nodes cannot connect to port 0");
-    config.peer.listen = *address;
+    auto parsed = parse_host_port(value);
+    if (!parsed) return std::unexpected(parsed.error());
+    if (parsed->port == 0) return fail(Errc::invalid_argument, "clients and nodes cannot connect to port 0");
+    Access{}(config) = *parsed;
     return {};
   };
   return key;
@@ -381,11 +358,14 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
                         "Join an existing cluster (see esctl node add) and never bootstrap a new one. The "
                         "key has no effect after the node has joined."));
   keys.push_back(listen_key());
-  keys.push_back(advertise_key());
+  keys.push_back(
+      address_key(ESC_KEY(kafka.advertise),
+                  "Address that the node advertises to clients of kafka.listen. If empty, the node "
+                  "advertises the listen address."));
   add_first_listener_keys(keys);
   keys.push_back(listeners_key());
   keys.push_back(
-      choice("kafka.authorization", ESC_FIELD(kafka.authorization), kAuthorizationChoices,
+      choice(ESC_KEY(kafka.authorization), kAuthorizationChoices,
              "ACL authorization on this node. With observe, the node only logs the requests that ACLs would "
              "deny. The stricter of this value and the dynamic setting kafka.authorization applies."));
   keys.push_back(text(ESC_KEY(kafka.administrators),
@@ -393,7 +373,11 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
                       "Group:ops;Group:sre. Use the same value on all nodes."));
   add_tls_keys(keys);
   add_login_keys(keys);
-  keys.push_back(peer_listen_key());
+  keys.push_back(
+      address_key(ESC_KEY(peer.listen),
+                  "Address on which this node accepts connections from other nodes. Set it if NAT or "
+                  "a proxy forwards the peer address in cluster.nodes to a different address. If "
+                  "empty, the node listens on that peer address."));
   keys.push_back(choice(ESC_KEY(peer.tls), kPolicyChoices,
                         "TLS between the nodes, based on the cluster secret. With prefer, the node uses TLS "
                         "if the other node supports it. With require, it rejects unencrypted connections. "
@@ -549,23 +533,21 @@ void add_net_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(choice(ESC_KEY(tuning.net.busy_poll), kOffOrAuto,
                         "With auto, data cores that spin (see tuning.idle) also busy-poll the network card. "
                         "This requires Linux 6.11 or newer."));
-  keys.push_back(choice("tuning.net.datagram_path", ESC_FIELD(tuning.net.datagram_path), kDatagramPorts,
+  keys.push_back(choice(ESC_KEY(tuning.net.datagram_path), kDatagramPorts,
                         "Send small replication messages as datagrams, with TCP as the fallback. The value "
                         "udp uses kernel sockets; xdp (AF_XDP) and dpdk bypass the kernel's network stack. "
                         "If the datagram path is unavailable, the node logs the cause and uses only TCP."));
-  keys.push_back(text("tuning.net.datagram_device", ESC_FIELD(tuning.net.datagram_device),
+  keys.push_back(text(ESC_KEY(tuning.net.datagram_device),
                       "Network interface of the datagram path. With dpdk, it can also be a PCI address. If "
                       "empty, the node uses the interface that has the address of the datagram path."));
   keys.push_back(
-      text("tuning.net.datagram_address", ESC_FIELD(tuning.net.datagram_address),
+      text(ESC_KEY(tuning.net.datagram_address),
            "IPv4 address of the datagram path. If empty, the node uses the address of datagram_device, or "
            "else its peer address. With dpdk, the address must not be assigned to a kernel interface."));
-  keys.push_back(number("tuning.net.datagram_port", ESC_FIELD(tuning.net.datagram_port), KeyKind::count, 0,
-                        65'536 - topo::kCoresMax,
+  keys.push_back(number(ESC_KEY(tuning.net.datagram_port), KeyKind::count, 0, 65'536 - topo::kCoresMax,
                         "UDP port of the first data core. The other data cores use the following ports. With "
                         "udp, the value 0 selects free ports."));
-  keys.push_back(number("tuning.net.datagram_zero_copy", ESC_FIELD(tuning.net.datagram_zero_copy),
-                        KeyKind::boolean, 0, 1,
+  keys.push_back(number(ESC_KEY(tuning.net.datagram_zero_copy), KeyKind::boolean, 0, 1,
                         "Use the zero-copy mode of AF_XDP if datagram_path is xdp. Test it with your network "
                         "driver before you use it in production."));
 }

@@ -10,6 +10,7 @@
 
 #include "config_value.h"
 #include "esc/base/saved_text.h"
+#include "esc/migration/setting_names.h"
 #include "listener_security.h"
 #include "own_address.h"
 
@@ -161,7 +162,7 @@ void check_advertised(const Config& config, const ListenerConfig& listener, Prob
 }  // namespace
 
 bool is_listener_flag(std::string_view name) {
-  return name == "tls" || name == kRequireAuthentication || name == kRequireAuthenticationAlias;
+  return name == "tls" || migration::standard_setting_name(name) == "require_authentication";
 }
 
 bool is_listener_text_key(std::string_view name) {
@@ -198,7 +199,7 @@ std::string print_listeners(const std::vector<ListenerConfig>& listeners) {
       told += toml_quoted(to_string(one.address));
     }
     if (!told.empty()) text += by_node ? ", advertise = { " + told + " }" : ", advertise = " + told;
-    text += fmt::format(", tls = {}, login = {}", listener.tls, listener.login);
+    text += fmt::format(", tls = {}, require_authentication = {}", listener.tls, listener.login);
     if (listener.certificates != tls::CertificatePolicy::off)
       text += fmt::format(", certificates = {}",
                           toml_quoted(kCertificatePolicies[static_cast<std::size_t>(listener.certificates)]));

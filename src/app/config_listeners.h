@@ -14,10 +14,6 @@ namespace esc::app {
 // The names of the tls::CertificatePolicy values, in enum order.
 inline constexpr std::array<std::string_view, 3> kCertificatePolicies = {"off", "accept", "require"};
 
-// A listener key and its alias from earlier releases. print_listeners() writes the alias.
-inline constexpr std::string_view kRequireAuthentication = "require_authentication";
-inline constexpr std::string_view kRequireAuthenticationAlias = "login";
-
 // Returns true for a boolean key of an entry, which parse_listeners() takes as "/NAME".
 [[nodiscard]] bool is_listener_flag(std::string_view name);
 // Returns true if parse_listeners() takes "/NAME=VALUE" for this key of an entry.

@@ -1,6 +1,7 @@
 // Merges the sources in their order: defaults, profile, file, environment, command line.
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,9 +11,7 @@
 
 #include "config_key.h"
 #include "esc/app/config.h"
-#include "esc/base/assert.h"
 #include "esc/base/saved_text.h"
-#include "esc/base/setting_aliases.h"
 
 namespace esc::app {
 namespace {
@@ -56,12 +55,9 @@ Status apply_profile(Config& config, const std::string& name) {
     text = *builtin;
     origin = fmt::format("profile {}", name);
   } else {
-    std::string names;
-    for (const auto known : builtin_profile_names())
-      names += fmt::format("{}{}", names.empty() ? "" : ", ", known);
     return fail(Errc::invalid_argument,
                 fmt::format("profile = {}: unknown; accepted: {}, or a path that ends in .toml",
-                            toml_quoted(name), names));
+                            toml_quoted(name), fmt::join(builtin_profile_names(), ", ")));
   }
   const Config before = config;
   if (auto status = apply_config_text(config, text, origin); !status) return status;
@@ -189,18 +185,13 @@ std::string format_config(const Config& config, const std::vector<ChangedSetting
       section = parent;
       text += fmt::format("\n[{}]\n", section);
     }
-    // Programs and earlier releases read this output, so it uses the released names. Both names of a key are
-    // in the same section.
-    const std::string_view released = released_setting_name(key.path);
-    const std::string_view name = dot == std::string_view::npos ? released : released.substr(dot + 1);
+    const std::string_view name = key.path.substr(parent.empty() ? 0 : dot + 1);
     text += fmt::format("# {}\n# Accepts {}.\n", key.meaning, accepted_values(key));
-    if (released != key.path) text += fmt::format("# The standard name of this key is {}.\n", key.path);
-    const auto setting = std::ranges::find(
-        changed, key.path, [](const ChangedSetting& each) { return standard_setting_name(each.key); });
+    const auto setting = std::ranges::find(changed, key.path, &ChangedSetting::key);
     if (setting != changed.end())
       text += fmt::format(
           "# Overridden by a dynamic setting (see esctl config show {}); the static value is {}.\n",
-          standard_setting_name(setting->name), print_key(config, key));
+          setting->name, print_key(config, key));
     text += fmt::format("{} = {}\n", name, print_key(held, key));
   }
   return text;
@@ -212,24 +203,6 @@ topo::PlacementRequest placement_request(const Config& config) {
           .idle = config.tuning.idle,
           .cpu_list = config.tuning.cpu_list,
           .housekeeping_cpus = config.tuning.housekeeping_cpu_list};
-}
-
-std::string_view to_string(LogLevel level) {
-  switch (level) {
-    case LogLevel::error: return "error";
-    case LogLevel::warn: return "warn";
-    case LogLevel::info: return "info";
-    case LogLevel::debug: return "debug";
-  }
-  ESC_UNREACHABLE("log level");
-}
-
-std::string_view to_string(LogFormat format) {
-  switch (format) {
-    case LogFormat::text: return "text";
-    case LogFormat::json: return "json";
-  }
-  ESC_UNREACHABLE("log format");
 }
 
 }  // namespace esc::app

@@ -1,5 +1,6 @@
 // Parses TOML and passes the values to set_key(). No other file includes toml++, which is slow to compile.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <toml++/toml.h>
 
@@ -13,7 +14,7 @@
 #include "config_listeners.h"
 #include "config_oauth.h"
 #include "esc/base/saved_text.h"
-#include "esc/base/setting_aliases.h"
+#include "esc/migration/setting_names.h"
 
 namespace esc::app {
 namespace {
@@ -54,6 +55,11 @@ RawValue raw_value(const toml::node& node) {
   return raw;
 }
 
+std::string two_values_message(std::string_view key) {
+  return fmt::format("{} and its old name {} have different values; remove one of them", key,
+                     migration::stored_setting_name(key));
+}
+
 // Mechanisms may be an array of names. Returns them as one text, or nothing if `node` is no such array.
 std::optional<std::string> mechanisms_in_one_line(const toml::node& node) {
   const auto* names = node.as_array();
@@ -67,93 +73,81 @@ std::optional<std::string> mechanisms_in_one_line(const toml::node& node) {
   return text;
 }
 
-// Converts cluster.nodes from an array of tables to its one-line form. Returns nullopt and sets `problem` if
-// an entry is malformed. parse_cluster_nodes() validates the values.
-std::optional<std::string> nodes_in_one_line(const toml::array& nodes, std::string& problem) {
-  std::string text;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const auto* entry = nodes.get(i)->as_table();
-    const auto reject = [&](std::string why) {
-      problem = fmt::format("entry {}: {}", i + 1, why);
-      return std::nullopt;
-    };
-    if (entry == nullptr) return reject("not a table");
-    for (const auto& [name, node] : *entry) {
-      if (name.str() != "id" && name.str() != "peer" && name.str() != "kafka")
-        return reject(fmt::format("unknown key {}", name.str()));
-    }
-    auto id = (*entry)["id"].value_exact<std::int64_t>();
-    if (const auto* quoted = entry->get_as<std::string>("id")) id = parse_integer(quoted->get());
-    if (!id) return reject("id is missing or not an integer");
-    const auto* peer = entry->get_as<std::string>("peer");
-    if (peer == nullptr) return reject("peer is missing or not a quoted string");
-    const auto* kafka = entry->get_as<std::string>("kafka");
-    if (kafka == nullptr) return reject("kafka is missing or not a quoted string");
-    text += fmt::format("{}{}={}/{}", text.empty() ? "" : ",", *id, peer->get(), kafka->get());
-  }
-  return text;
+std::unexpected<Error> malformed(std::string why) {
+  return fail(Errc::invalid_argument, std::move(why));
 }
 
-// Converts kafka.listeners to its one-line form, like nodes_in_one_line().
-std::optional<std::string> listeners_in_one_line(const toml::array& listeners, std::string& problem) {
-  std::string text;
-  for (std::size_t i = 0; i < listeners.size(); ++i) {
-    const auto* entry = listeners.get(i)->as_table();
-    const auto reject = [&](std::string why) {
-      problem = fmt::format("entry {}: {}", i + 1, why);
-      return std::nullopt;
-    };
-    if (entry == nullptr) return reject("not a table");
-    const auto* name = entry->get_as<std::string>("name");
-    if (name == nullptr) return reject("name is missing or not a quoted string");
-    const auto* listen = entry->get_as<std::string>("listen");
-    if (listen == nullptr) return reject("listen is missing or not a quoted string");
-    const auto standard = (*entry)[kRequireAuthentication].value_exact<bool>();
-    const auto released = (*entry)[kRequireAuthenticationAlias].value_exact<bool>();
-    if (standard && released && standard != released)
-      return reject(alias_conflict_message(kRequireAuthentication, kRequireAuthenticationAlias));
-    text += fmt::format("{}{}={}", text.empty() ? "" : ",", name->get(), listen->get());
-    for (const auto& [key, node] : *entry) {
-      if (key.str() == "name" || key.str() == "listen") continue;
-      const bool is_word = is_listener_flag(key.str());
-      if (is_word && node.is_boolean()) {
-        if (node.as_boolean()->get()) text += "/" + std::string(key.str());
-      } else if (is_listener_text_key(key.str()) && node.is_string()) {
-        text += listener_setting(key.str(), node.as_string()->get());
-      } else if (const auto names = mechanisms_in_one_line(node); names && key.str() == "mechanisms") {
-        text += listener_setting(key.str(), *names);
-      } else if (key.str() == "advertise" && node.is_string()) {
-        text += "/" + node.as_string()->get();
-      } else if (key.str() == "advertise" && node.is_table()) {
-        for (const auto& [id, address] : *node.as_table()) {
-          if (!address.is_string())
-            return reject(fmt::format("advertise: {} is not a quoted string", id.str()));
-          text += fmt::format("/{}@{}", id.str(), address.as_string()->get());
-        }
-      } else {
-        const bool known = is_word || key.str() == "advertise" || is_listener_text_key(key.str());
-        return reject((known ? "invalid value for " : "unknown key ") + std::string(key.str()));
+// Converts an entry of cluster.nodes to its one-line form. parse_cluster_nodes() validates the values.
+Result<std::string> node_in_one_line(const toml::table& entry) {
+  for (const auto& [name, node] : entry) {
+    if (name.str() != "id" && name.str() != "peer" && name.str() != "kafka")
+      return malformed(fmt::format("unknown key {}", name.str()));
+  }
+  auto id = entry["id"].value_exact<std::int64_t>();
+  if (const auto* quoted = entry.get_as<std::string>("id")) id = parse_integer(quoted->get());
+  if (!id) return malformed("id is missing or not an integer");
+  const auto* peer = entry.get_as<std::string>("peer");
+  if (peer == nullptr) return malformed("peer is missing or not a quoted string");
+  const auto* kafka = entry.get_as<std::string>("kafka");
+  if (kafka == nullptr) return malformed("kafka is missing or not a quoted string");
+  return fmt::format("{}={}/{}", *id, peer->get(), kafka->get());
+}
+
+// Converts an entry of kafka.listeners to its one-line form. parse_listeners() validates the values.
+Result<std::string> listener_in_one_line(const toml::table& entry) {
+  const auto* name = entry.get_as<std::string>("name");
+  if (name == nullptr) return malformed("name is missing or not a quoted string");
+  const auto* listen = entry.get_as<std::string>("listen");
+  if (listen == nullptr) return malformed("listen is missing or not a quoted string");
+  std::string text = fmt::format("{}={}", name->get(), listen->get());
+  for (const auto& [key, node] : entry) {
+    if (key.str() == "name" || key.str() == "listen") continue;
+    const bool is_word = is_listener_flag(key.str());
+    if (is_word && node.is_boolean()) {
+      const std::string_view standard = migration::standard_setting_name(key.str());
+      const bool is_set = node.as_boolean()->get();
+      if (entry[standard].value_or(is_set) != is_set) return malformed(two_values_message(standard));
+      if (is_set) text += "/" + std::string(key.str());
+    } else if (is_listener_text_key(key.str()) && node.is_string()) {
+      text += listener_setting(key.str(), node.as_string()->get());
+    } else if (const auto names = mechanisms_in_one_line(node); names && key.str() == "mechanisms") {
+      text += listener_setting(key.str(), *names);
+    } else if (key.str() == "advertise" && node.is_string()) {
+      text += "/" + node.as_string()->get();
+    } else if (key.str() == "advertise" && node.is_table()) {
+      for (const auto& [id, address] : *node.as_table()) {
+        if (!address.is_string())
+          return malformed(fmt::format("advertise: {} is not a quoted string", id.str()));
+        text += fmt::format("/{}@{}", id.str(), address.as_string()->get());
       }
+    } else {
+      const bool known = is_word || key.str() == "advertise" || is_listener_text_key(key.str());
+      return malformed((known ? "invalid value for " : "unknown key ") + std::string(key.str()));
     }
   }
   return text;
 }
 
-Result<std::vector<oauth::IssuerConfig>> read_issuers(const toml::array& entries) {
-  std::vector<oauth::IssuerConfig> issuers;
-  for (const toml::node& entry : entries) {
-    issuers.push_back({.name = {}, .is_listed = true});
-    const auto reject = [&](const std::string& why) {
-      return fail(Errc::invalid_argument, fmt::format("entry {}: {}", issuers.size(), why));
-    };
-    if (!entry.is_table()) return reject("not a table");
-    for (const auto& [name, node] : *entry.as_table()) {
-      if (const Status status = set_issuer_key(issuers.back(), name.str(), raw_value(node)); !status)
-        return reject(fmt::format("{}: {}", name.str(), status.error().message));
-    }
-    if (issuers.back().name.empty()) return reject("name is missing");
+Result<oauth::IssuerConfig> read_issuer(const toml::table& entry) {
+  oauth::IssuerConfig issuer{.name = {}, .is_listed = true};
+  for (const auto& [name, node] : entry) {
+    if (const Status status = set_issuer_key(issuer, name.str(), raw_value(node)); !status)
+      return malformed(fmt::format("{}: {}", name.str(), status.error().message));
   }
-  return issuers;
+  if (issuer.name.empty()) return malformed("name is missing");
+  return issuer;
+}
+
+// Reads an array of tables.
+template <class T>
+Result<std::vector<T>> read_entries(const toml::array& entries, Result<T> (*read)(const toml::table&)) {
+  std::vector<T> values;
+  for (const toml::node& entry : entries) {
+    Result<T> value = entry.is_table() ? read(*entry.as_table()) : malformed("not a table");
+    if (!value) return malformed(fmt::format("entry {}: {}", values.size() + 1, value.error().message));
+    values.push_back(*std::move(value));
+  }
+  return values;
 }
 
 // Returns true if `path` names a section.
@@ -229,7 +223,7 @@ class Reader {
       return;
     }
     if (key->kind == KeyKind::issuer_list && node.is_array()) {
-      auto issuers = read_issuers(*node.as_array());
+      auto issuers = read_entries(*node.as_array(), read_issuer);
       if (!issuers) return problem(node, fmt::format("{}: {}", path, issuers.error().message));
       config_.oauth.issuers = std::move(*issuers);
       return;
@@ -237,15 +231,13 @@ class Reader {
     RawValue value = raw_value(node);
     const bool is_list = key->kind == KeyKind::node_list || key->kind == KeyKind::listener_list;
     if (const auto* entries = node.as_array(); entries != nullptr && is_list) {
-      std::string why;
-      auto text = key->kind == KeyKind::node_list ? nodes_in_one_line(*entries, why)
-                                                  : listeners_in_one_line(*entries, why);
-      if (!text) {
-        problem(node, fmt::format("{}: {}; accepted: {}", path, why, accepted_values(*key)));
-        return;
-      }
+      const auto lines =
+          read_entries(*entries, key->kind == KeyKind::node_list ? node_in_one_line : listener_in_one_line);
+      if (!lines)
+        return problem(
+            node, fmt::format("{}: {}; accepted: {}", path, lines.error().message, accepted_values(*key)));
       value.type = RawValue::Type::text;
-      value.text = std::move(*text);
+      value.text = fmt::format("{}", fmt::join(*lines, ","));
     }
     if (auto names = mechanisms_in_one_line(node); names && path == "kafka.mechanisms") {
       value.type = RawValue::Type::text;
@@ -255,16 +247,10 @@ class Reader {
       problem(node, fmt::format("{} = {}: {}", path, shown(*key, value.printed), status.error().message));
       return;
     }
-    check_alias(*key, node);
-  }
-
-  // Reports a problem if the text has already set `key` to a different value under its other name.
-  void check_alias(const ConfigKey& key, const toml::node& node) {
-    const std::string_view released = released_setting_name(key.path);
-    if (released == key.path) return;
-    const std::string value = print_key(config_, key);
-    const std::string& first = aliased_values_.try_emplace(key.path, value).first->second;
-    if (first != value) problem(node, alias_conflict_message(key.path, released));
+    // The text may set a renamed key under both of its names.
+    const std::string now = print_key(config_, *key);
+    if (values_.try_emplace(key->path, now).first->second != now)
+      problem(node, two_values_message(key->path));
   }
 
   void problem(const toml::node& node, std::string_view what) {
@@ -274,7 +260,7 @@ class Reader {
 
   Config& config_;
   std::string_view origin_;
-  std::map<std::string_view, std::string> aliased_values_;  // by standard name
+  std::map<std::string_view, std::string> values_;  // by standard name
   std::vector<std::pair<std::uint32_t, std::string>> problems_;
 };
 
@@ -285,7 +271,7 @@ Result<std::vector<oauth::IssuerConfig>> parse_issuers(std::string_view text) {
     const toml::table table = toml::parse(fmt::format("issuers = {}", text.empty() ? "[]" : text));
     const toml::array* const entries = table["issuers"].as_array();
     if (entries == nullptr) return fail(Errc::invalid_argument, "not an array");
-    return read_issuers(*entries);
+    return read_entries(*entries, read_issuer);
   } catch (const toml::parse_error& error) {
     return fail(Errc::invalid_argument, fmt::format("not valid TOML: {}", error.description()));
   }

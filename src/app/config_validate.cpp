@@ -1,6 +1,7 @@
 // Validates the constraints between keys. Each error shows the numbers that are needed to fix it.
 #include <arpa/inet.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <bit>
 #include <vector>
@@ -220,12 +221,7 @@ Status validate(const Config& config) {
   check_raft(config.tuning.raft, problems);
   check_consumer_groups(config.tuning.consumer_groups, problems);
   if (problems.empty()) return {};
-  std::string message;
-  for (const auto& problem : problems) {
-    if (!message.empty()) message += '\n';
-    message += problem;
-  }
-  return fail(Errc::invalid_argument, std::move(message));
+  return fail(Errc::invalid_argument, fmt::format("{}", fmt::join(problems, "\n")));
 }
 
 }  // namespace esc::app

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "esc/app/config.h"
 
 namespace esc::app {
@@ -30,28 +28,15 @@ Result<HostPort> parse_host_port(std::string_view text) {
         Errc::invalid_argument,
         fmt::format("{} is not HOST:PORT such as 127.0.0.1:9092 or [::1]:9092 ({})", toml_quoted(text), why));
   };
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos) return bad("the port is missing");
-  std::string_view host = text.substr(0, colon);
-  if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
-    host = host.substr(1, host.size() - 2);
-  } else if (host.find(':') != std::string_view::npos) {
-    return bad("an IPv6 address needs brackets");
-  }
-  if (host.empty()) return bad("the host is missing");
+  auto address = split_host_port(text);
+  if (!address) return bad(address.error());
+  const std::string& host = address->host;
+  if (host.contains(':') && !text.starts_with('[' + host)) return bad("an IPv6 address needs brackets");
   if (host.size() > 255) return bad("the host is longer than 255 characters");
-  for (const char c : host) {
-    const bool fine = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                      std::string_view(".-_:%").find(c) != std::string_view::npos;
-    if (!fine) return bad("the host contains an invalid character");
-  }
-  std::uint16_t port = 0;
-  const std::string_view digits = text.substr(colon + 1);
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  if (digits.empty() || error != std::errc{} || end != digits.data() + digits.size()) {
-    return bad("the port is not a number from 0 to 65535");
-  }
-  return HostPort{.host = std::string(host), .port = port};
+  constexpr std::string_view kAllowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_:%";
+  if (host.find_first_not_of(kAllowed) != std::string::npos)
+    return bad("the host contains an invalid character");
+  return *std::move(address);
 }
 
 std::string to_string(const HostPort& address) {

@@ -11,7 +11,6 @@
 #include "datagram_path.h"
 #include "esc/auth/user_group.h"
 #include "esc/base/random_bytes.h"
-#include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/host/descriptors.h"
 #include "esc/logfmt/frame.h"
@@ -87,7 +86,6 @@ std::string shown_value(const Config& config, const ConfigKey& key) {
   return quoted ? value.substr(1, value.size() - 2) : value;
 }
 
-// The keys have their released names, because programs read them through DescribeConfigs.
 std::vector<catalog::FileSetting> file_settings(const Config& config) {
   std::vector<catalog::FileSetting> settings;
   const Config built_in;
@@ -95,7 +93,7 @@ std::vector<catalog::FileSetting> file_settings(const Config& config) {
     const catalog::ConfigType type = key.kind == KeyKind::boolean ? catalog::ConfigType::boolean
                                      : key.kind == KeyKind::count ? catalog::ConfigType::int64
                                                                   : catalog::ConfigType::string;
-    settings.push_back({.key = released_setting_name(key.path),
+    settings.push_back({.key = key.path,
                         .value = shown_value(config, key),
                         .unless_set = shown_value(built_in, key),
                         .type = type,

@@ -5,16 +5,17 @@
 #include <optional>
 
 #include "esc/base/quantity.h"
-#include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/catalog/replication_factor.h"
 #include "esc/catalog/setting_names.h"
 #include "esc/catalog/topic_keys.h"
+#include "esc/migration/setting_names.h"
 #include "esc/wire/api/group_lag.h"
 
 namespace esc::catalog {
 namespace {
 
+using migration::standard_setting_name;
 using Operation = ConfigChange::Operation;
 
 constexpr std::int64_t kIdleMsMin = 1'000;
@@ -87,7 +88,7 @@ constexpr std::array kNodeKeys = {
                "contact with the controller. With serve, it uses users and ACLs that may be out of date"},
           [](NodeOptions& options) -> auto& { return options.serves_cut_off; }),
     field({.name = kAuthorizationKey,
-           .file_key = kAuthorizationKey,
+           .file_key = "kafka.authorization",
            .type = ConfigType::string,
            .words = kAuthorizationModes,
            .documentation =
@@ -238,10 +239,11 @@ Status set_default(const TopicKey& key, NodeOptions& options, std::string_view v
   return set(named, options.topic_defaults, value);
 }
 
-std::unexpected<Error> reject_key(const NodeOptions& options, std::string_view name) {
+std::unexpected<Error> reject_key(const NodeOptions& options, std::string_view stored_name) {
+  const std::string_view name = standard_setting_name(stored_name);
   const auto elsewhere = std::ranges::find(kElsewhere, name, &Elsewhere::kafka);
   const std::string_view file_key = elsewhere == kElsewhere.end() ? name : elsewhere->here;
-  const std::string said = shown(cut(standard_setting_name(name), kShownMax));
+  const std::string said = shown(cut(name, kShownMax));
   const auto called = [&](std::string_view here) {
     return fail(Errc::unsupported, said + ": the dynamic setting is named " + std::string(here));
   };
@@ -253,8 +255,7 @@ std::unexpected<Error> reject_key(const NodeOptions& options, std::string_view n
     return called(topic->kafka);
   if (elsewhere != kElsewhere.end() ||
       std::ranges::find(options.file_settings, file_key, &FileSetting::key) != options.file_settings.end()) {
-    return fail(Errc::unsupported, said + " cannot be changed dynamically; set " +
-                                       std::string(standard_setting_name(file_key)) +
+    return fail(Errc::unsupported, said + " cannot be changed dynamically; set " + std::string(file_key) +
                                        " in the configuration file and restart the node");
   }
   std::vector<std::string_view> names;
@@ -352,7 +353,8 @@ bool is_shown_by_kafkas_name(std::string_view file_key) {
 }
 
 std::string_view file_key_of(std::string_view setting) {
-  if (const NodeKey* const key = find_key(kNodeKeys, setting)) return key->file_key;
+  if (const NodeKey* const key = find_key(kNodeKeys, migration::stored_setting_name(setting)))
+    return key->file_key;
   const auto topic = std::ranges::find(kTopicFileKeys, setting, &Elsewhere::kafka);
   return topic == kTopicFileKeys.end() ? std::string_view() : topic->here;
 }

@@ -1,4 +1,4 @@
-// A renamed key has the same effect under its standard name and its released name.
+// A renamed key has the same effect under its standard name and its old name.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -6,15 +6,18 @@
 #include <fstream>
 
 #include "../../src/app/config_key.h"
-#include "esc/base/setting_aliases.h"
+#include "esc/migration/setting_names.h"
 
 namespace esc::app {
 namespace {
 
+using migration::standard_setting_name;
+using migration::stored_setting_name;
+
 static_assert(standard_setting_name("groups") == "raft_groups");
 static_assert(standard_setting_name("raft_groups") == "raft_groups");
-static_assert(released_setting_name("raft_groups") == "groups");
-static_assert(released_setting_name("data_dir") == "data_dir");
+static_assert(stored_setting_name("kafka.authorization") == "kafka.rights");
+static_assert(stored_setting_name("log.level") == "log.level");
 
 Result<Config> config_from_toml(const std::string& text) {
   Config config;
@@ -46,18 +49,18 @@ std::string changed_value(const ConfigKey& key) {
 TEST(ConfigAlias, a_file_accepts_either_name_and_rejects_conflicting_values) {
   for (const ConfigKey& key : config_keys()) {
     const std::string standard(key.path);
-    const std::string released(released_setting_name(key.path));
+    const std::string old(stored_setting_name(key.path));
     EXPECT_EQ(standard_setting_name(key.path), key.path);
-    if (released == standard) continue;
+    if (old == standard) continue;
     SCOPED_TRACE(standard);
     const std::string value = " = " + changed_value(key) + "\n";
     const std::string expected = format_config(config_from_toml(standard + value).value());
     EXPECT_NE(expected, format_config(Config()));
-    for (const std::string& text : {released + value, released + value + standard + value, expected})
+    for (const std::string& text : {old + value, old + value + standard + value, expected})
       EXPECT_EQ(format_config(config_from_toml(text).value()), expected);
-    const std::string error = error_from_toml(released + value + standard + " = " + print_key(Config(), key));
-    EXPECT_TRUE(error.ends_with(standard + " and its alias " + released +
-                                " have different values; remove one of them"))
+    const std::string error = error_from_toml(old + value + standard + " = " + print_key(Config(), key));
+    EXPECT_TRUE(
+        error.ends_with(standard + " and its old name " + old + " have different values; remove one of them"))
         << error;
   }
 }
@@ -79,14 +82,9 @@ TEST(ConfigAlias, a_later_source_overrides_the_other_name) {
   EXPECT_EQ(config_from_options({"--set", "raft_groups=6", "--set", "groups=7"}).groups, 7u);
 }
 
-TEST(ConfigAlias, both_flags_work_and_the_help_lists_the_standard_one) {
+TEST(ConfigAlias, only_the_standard_flag_exists) {
   EXPECT_EQ(config_from_options({"--raft-groups", "4"}).groups, 4u);
-  EXPECT_EQ(config_from_options({"--groups", "4"}).groups, 4u);
-  EXPECT_EQ(config_from_options({"--groups", "4", "--raft-groups", "4"}).groups, 4u);
-  EXPECT_FALSE(command_with({"--groups", "4", "--raft-groups", "5"}));
-  const std::string help = command_with({"--help"}).error().text;
-  EXPECT_TRUE(help.contains("--raft-groups"));
-  EXPECT_FALSE(help.contains("--groups"));
+  EXPECT_TRUE(command_with({"--groups", "4"}).error().text.contains("--groups"));
 }
 
 TEST(ConfigAlias, a_listener_accepts_either_name_and_rejects_conflicting_values) {
@@ -95,22 +93,22 @@ TEST(ConfigAlias, a_listener_accepts_either_name_and_rejects_conflicting_values)
     const Config config = config_from_toml(entry + name + " = true").value();
     EXPECT_TRUE(config.kafka.listeners.at(0).login);
     EXPECT_EQ(parse_listeners("a=127.0.0.1:9093/" + name).value(), config.kafka.listeners);
-    EXPECT_TRUE(format_config(config).contains("tls = false, login = true }"));
+    EXPECT_TRUE(format_config(config).contains("tls = false, require_authentication = true }"));
     EXPECT_FALSE(config_from_toml(entry + name + " = false").value().kafka.listeners.at(0).login);
   }
   EXPECT_EQ(error_from_toml(entry + "login = true\nrequire_authentication = true"), "");
   EXPECT_TRUE(error_from_toml(entry + "login = false\nrequire_authentication = true")
-                  .contains("require_authentication and its alias login have different values"));
+                  .contains("require_authentication and its old name login have different values"));
 }
 
-TEST(ConfigAlias, printed_keys_have_the_released_name_and_comments_the_standard_name) {
-  const std::string text = format_config(Config(), {{"kafka.rights", "kafka.rights", "on"}});
-  EXPECT_TRUE(text.contains("# The standard name of this key is raft_groups.\ngroups = 0\n"));
-  EXPECT_TRUE(text.contains("show kafka.authorization); the static value is \"off\".\nrights = \"on\"\n"));
+TEST(ConfigAlias, printed_keys_have_the_standard_name) {
+  const std::string text = format_config(Config(), {{"kafka.authorization", "kafka.authorization", "on"}});
+  EXPECT_TRUE(text.contains("\nraft_groups = 0\n"));
+  EXPECT_TRUE(
+      text.contains("show kafka.authorization); the static value is \"off\".\nauthorization = \"on\"\n"));
 }
 
-TEST(ConfigAlias, suggestions_use_the_standard_name) {
-  EXPECT_EQ(unknown_key_message("cluster.groups"), "unknown key; did you mean raft_groups?");
+TEST(ConfigAlias, a_dynamic_setting_in_the_file_is_recognized_under_either_name) {
   for (const char* name : {"kafka.cut_off", "kafka.when_isolated"})
     EXPECT_TRUE(unknown_key_message(name).contains("esctl config set kafka.when_isolated="));
 }

@@ -153,7 +153,7 @@ TEST(ConfigText, values_as_people_type_them_equal_the_clean_ones) {
   }
   std::string utf16 = "\xff\xfe";
   for (const char c : std::string_view("groups = 7\r\n")) utf16 += {c, '\0'};
-  EXPECT_EQ(applied(utf16), applied("groups = 7"));
+  EXPECT_TRUE(contains(applied(utf16), "iconv -f UTF-16 -t UTF-8"));
   EXPECT_EQ(load_config(with({{"profile", "THROUGHPUT", "--set"}})).value().profile, "throughput");
 }
 

@@ -1,4 +1,4 @@
-// The configuration APIs accept the standard names of settings, and the catalog stores the released names.
+// The configuration APIs accept the standard names of settings, and the catalog stores the old names.
 #include <map>
 
 #include "esc/wire/api/alter_configs.h"
@@ -52,7 +52,7 @@ struct StandardNames : WithRights {
   std::string message;
 };
 
-TEST_F(StandardNames, are_stored_under_the_released_name) {
+TEST_F(StandardNames, are_stored_under_the_old_name) {
   ASSERT_EQ(alter({{.name = "kafka.authorization", .value = "observe"}}), ErrorCode::none);
   EXPECT_EQ(stored(), (catalog::Settings{{"kafka.rights", "observe"}}));
   ASSERT_EQ(alter({{.name = "kafka.authorization", .config_operation = kDeleteOperation, .value = {}}}),
@@ -73,7 +73,7 @@ TEST_F(StandardNames, require_an_administrator) {
   EXPECT_TRUE(stored().empty());
 }
 
-TEST_F(StandardNames, cannot_be_combined_with_the_released_name) {
+TEST_F(StandardNames, cannot_be_combined_with_the_old_name) {
   EXPECT_EQ(
       alter({{.name = "kafka.rights", .value = "off"}, {.name = "kafka.authorization", .value = "observe"}}),
       ErrorCode::invalid_request);
@@ -87,19 +87,19 @@ TEST_F(StandardNames, appear_in_errors) {
   EXPECT_TRUE(message.ends_with("did you mean kafka.authorization?")) << message;
 }
 
-TEST(StandardNamesDescribed, only_if_the_request_lists_them) {
+TEST(StandardNamesDescribed, unless_the_request_lists_an_old_name) {
   BrokerOptions options;
   options.authorization = catalog::AuthorizationMode::observe;
-  options.file_settings = {{.key = "groups", .value = "6", .unless_set = "0"}};
+  options.file_settings = {{.key = "raft_groups", .value = "6", .unless_set = "0"}};
   World world(1, options);
   world.lead();
   EXPECT_EQ(describe_node_keys(world, {"kafka.when_isolated", "raft_groups"}),
             (DescribedValues{{"kafka.when_isolated", "refuse"}, {"raft_groups", "6"}}));
-  EXPECT_EQ(describe_node_keys(world, {"kafka.authorization", "kafka.rights"}),
-            (DescribedValues{{"kafka.authorization", "observe"}, {"kafka.rights", "observe"}}));
+  EXPECT_EQ(describe_node_keys(world, {"kafka.rights", "groups"}),
+            (DescribedValues{{"kafka.rights", "observe"}, {"groups", "6"}}));
   const DescribedValues all = describe_node_keys(world, {});
-  EXPECT_TRUE(all.contains("kafka.rights") && all.contains("groups"));
-  EXPECT_FALSE(all.contains("kafka.authorization") || all.contains("raft_groups"));
+  EXPECT_TRUE(all.contains("kafka.authorization") && all.contains("raft_groups"));
+  EXPECT_FALSE(all.contains("kafka.rights") || all.contains("kafka.cut_off"));
 }
 
 }  // namespace

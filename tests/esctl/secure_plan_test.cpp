@@ -35,7 +35,7 @@ name = "secure"
 listen = "0.0.0.0:9193"
 advertise = { 1 = "10.0.0.1:9093", 2 = "events-2.example.net:9193" }
 tls = true
-login = true
+require_authentication = true
 )");
 }
 
@@ -92,7 +92,7 @@ TEST_F(Typed, commands_fill_tables_that_are_there_and_may_be_repeated) {
     open_and_close();
     const std::vector<std::string> wanted = {"[kafka]",
                                              "tls = true",
-                                             "login = true",
+                                             "require_authentication = true",
                                              "[tls]",
                                              "certificate_file = \"/etc/escd/certificate.pem\"",
                                              "key_file = \"/etc/escd/key.pem\"",
@@ -106,7 +106,7 @@ TEST_F(Typed, commands_fill_tables_that_are_there_and_may_be_repeated) {
                                              "listen = \"0.0.0.0:9093\"",
                                              advertise_line(kCluster),
                                              "tls = true",
-                                             "login = true"};
+                                             "require_authentication = true"};
     EXPECT_EQ(lines(), wanted);
   }
 }
@@ -117,8 +117,9 @@ TEST_F(Typed, commands_make_the_tables_that_are_missing) {
   const std::vector<std::string> made = lines();
   ASSERT_EQ(made.size(), 17U);
   EXPECT_EQ(std::vector(made.begin(), made.begin() + 9),
-            (std::vector<std::string>{"profile = \"latency\"", "[kafka]", "tls = true", "login = true",
-                                      "[tls]", "certificate_file = \"/etc/escd/certificate.pem\"",
+            (std::vector<std::string>{"profile = \"latency\"", "[kafka]", "tls = true",
+                                      "require_authentication = true", "[tls]",
+                                      "certificate_file = \"/etc/escd/certificate.pem\"",
                                       "key_file = \"/etc/escd/key.pem\"", "[peer]", "tls = \"require\""}));
   EXPECT_EQ(std::vector(made.end() - 2, made.end()), (std::vector<std::string>{"[admin]", "tls = true"}));
 }
@@ -128,9 +129,9 @@ TEST_F(Typed, commands_replace_the_authentication_key_under_either_name) {
   for (const std::string kafka : {"[kafka]\nlogin = false\n", "[kafka]\nrequire_authentication = false\n"}) {
     write(file(), kafka + listener);
     type_all(commands_to_close(false));
-    EXPECT_EQ(lines(),
-              (std::vector<std::string>{"[kafka]", "tls = true", "login = true", "[[kafka.listeners]]",
-                                        "require_authentication = false", "[admin]", "tls = true"}));
+    EXPECT_EQ(lines(), (std::vector<std::string>{"[kafka]", "tls = true", "require_authentication = true",
+                                                 "[[kafka.listeners]]", "require_authentication = false",
+                                                 "[admin]", "tls = true"}));
   }
 }
 
@@ -173,10 +174,8 @@ TEST(NodeSecurity, names_each_plaintext_port) {
                 {"kafka.listen", "10.0.0.1:9092"}, {"peer", ""}, {"admin.listen", "127.0.0.1:9644"}, old}));
   EXPECT_TRUE(node.advertises(kCluster[0]));
   EXPECT_FALSE(node.advertises(kCluster[1]));
-  EXPECT_FALSE(node.knows_kafka_tls);
   node.take("kafka.tls", "true");
   node.take("admin.tls", "true");
-  EXPECT_TRUE(node.knows_kafka_tls);
   EXPECT_FALSE(node.is_locked_down());
   node.take("peer.tls", "require");
   EXPECT_TRUE(node.is_locked_down());

@@ -10,7 +10,7 @@
 #include "cluster_client.h"
 #include "commands.h"
 #include "esc/base/quantity.h"
-#include "esc/base/setting_aliases.h"
+#include "esc/migration/setting_names.h"
 #include "esc/wire/api/describe_configs.h"
 #include "esc/wire/api/incremental_alter_configs.h"
 #include "json.h"
@@ -22,6 +22,7 @@ namespace esc::esctl {
 
 namespace {
 
+using migration::standard_setting_name;  // users and nodes of release 0.4.0 may use the old names
 using Change = wire::IncrementalAlterConfigsRequest::Resource;
 
 constexpr std::int8_t kNodes = 4;  // Kafka's number for brokers
@@ -86,41 +87,28 @@ Result<NodeSettings> ask_node(const NodeReport& node, Deadline deadline) {
 }
 
 // What the log of the cluster says of this setting, over what the node's file says.
-void add_changed(const wire::DescribeConfigsResponse::Config& config, std::int32_t node,
-                 std::vector<ShownSetting>& shown) {
-  std::string file;
-  for (const auto& layer : config.synonyms) {
-    if (layer.source != kOfNode && layer.source != kOfAllNodes) {
-      file = value_text(layer.value, config.is_sensitive);
-      break;
-    }
-  }
-  // Only kafka.authorization can have a file that overrides a dynamic value.
-  bool first = config.config_source != kOfFile;
+void add_changed(const std::string& name, const wire::DescribeConfigsResponse::Config& config,
+                 std::int32_t node, std::vector<ShownSetting>& shown) {
   const auto is_dynamic = [](const auto& layer) {
     return layer.source == kOfNode || layer.source == kOfAllNodes;
   };
+  const auto of_file = std::ranges::find_if_not(config.synonyms, is_dynamic);
+  const std::string file =
+      of_file == config.synonyms.end() ? "" : value_text(of_file->value, config.is_sensitive);
+  // Only kafka.authorization can have a file that overrides a dynamic value.
+  bool first = config.config_source != kOfFile;
   if (!first && std::ranges::any_of(config.synonyms, is_dynamic)) {
-    shown.push_back({.name = std::string(standard_setting_name(config.name)),
-                     .node = node,
-                     .value = file,
-                     .file = file,
-                     .source = kOfFile});
+    shown.push_back({.name = name, .node = node, .value = file, .file = file, .source = kOfFile});
   }
   for (const auto& layer : config.synonyms) {
     if (!is_dynamic(layer)) continue;
-    shown.push_back({.name = std::string(standard_setting_name(config.name)),
+    shown.push_back({.name = name,
                      .node = layer.source == kOfNode ? node : -1,
                      .value = value_text(layer.value, config.is_sensitive),
                      .in_force = std::exchange(first, false),
                      .file = file,
                      .source = layer.source});
   }
-}
-
-bool wanted(const ConfigShowOptions& show, std::string_view name) {
-  return show.names.empty() || std::ranges::find(show.names, standard_setting_name(name),
-                                                 standard_setting_name) != show.names.end();
 }
 
 // Rejects a name that no node knows, and suggests a similar one.
@@ -139,8 +127,7 @@ Status check_names(const ConfigShowOptions& show, const std::set<std::string>& k
 
 Json setting_json(const ShownSetting& setting) {
   Json json = Json::object();
-  json.set("name", released_setting_name(setting.name))
-      .set("node", setting.node < 0 ? Json() : Json(setting.node));
+  json.set("name", setting.name).set("node", setting.node < 0 ? Json() : Json(setting.node));
   json.set("value", setting.value).set("in_force", setting.in_force).set("file", setting.file);
   return json.set("source", source_json(setting.source));
 }
@@ -164,12 +151,11 @@ void print_settings(const Options& options, bool all, const std::vector<ShownSet
   fmt::print("{}", table.text());
 }
 
-// Requests use the released names, which nodes of every release accept.
 std::vector<Change::Config> settings_to_set(const ConfigChangeOptions& wanted) {
   std::vector<Change::Config> configs;
   for (const std::string_view text : wanted.settings) {
     const auto equals = text.find('=');
-    configs.push_back({released_setting_name(text.substr(0, equals)), kSet, text.substr(equals + 1)});
+    configs.push_back({standard_setting_name(text.substr(0, equals)), kSet, text.substr(equals + 1)});
   }
   return configs;
 }
@@ -222,15 +208,16 @@ Status config_show(const Options& options, const ConfigShowOptions& show) {
       continue;
     }
     for (const auto& config : answer->message.results[0].configs) {
-      known.emplace(standard_setting_name(config.name));
-      if (!wanted(show, config.name)) continue;
+      const std::string name(standard_setting_name(config.name));
+      known.insert(name);
+      if (!show.names.empty() && !std::ranges::contains(show.names, name, standard_setting_name)) continue;
       if (show.all || !show.names.empty()) {
-        settings.push_back({.name = std::string(standard_setting_name(config.name)),
+        settings.push_back({.name = name,
                             .node = node.id,
                             .value = value_text(config.value, config.is_sensitive),
                             .source = config.config_source});
       } else {
-        add_changed(config, node.id, settings);
+        add_changed(name, config, node.id, settings);
       }
     }
   }
@@ -261,7 +248,7 @@ Status set_settings(const Options& options, const ConfigChangeOptions& wanted) {
 Status config_remove(const Options& options, const ConfigChangeOptions& wanted) {
   std::vector<Change::Config> configs;
   for (const std::string& name : wanted.settings)
-    configs.push_back({released_setting_name(name), kRemove, std::nullopt});
+    configs.push_back({standard_setting_name(name), kRemove, std::nullopt});
   return change(options, wanted.node, configs);
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "esc/base/text.h"
+#include "esc/client/small_file.h"
 #include "outcome.h"
 #include "password.h"
 #include "secure_files.h"
@@ -19,7 +20,7 @@ namespace {
 constexpr const char* kNodeKeyFile = "key.pem";
 
 Result<pki::KeyStore> read_company_file(const std::string& path, const CompanyCa& company) {
-  auto bytes = read_whole_file(path);
+  auto bytes = client::read_small_file(path);
   if (!bytes) return std::unexpected(bytes.error());
   pki::KeyStore store{.name = path, .bytes = std::move(*bytes), .password_setting = "--ca-password-file"};
   if (company.password_file.empty()) return store;

@@ -18,9 +18,6 @@ Status add_clients_of(const SecureProbe& probe, const SecureNode& node, std::int
   const auto settings = probe.settings(node);
   if (!settings) return std::unexpected(settings.error());
   if (settings->kafka_tls && settings->kafka_login) return {};
-  if (!settings->knows_kafka_tls)
-    return fail(Errc::unsupported,
-                fmt::format("node {} runs a release that cannot list its clients", node.id));
   const auto reply = probe.clients(node);
   if (!reply) return std::unexpected(reply.error());
   remaining.observed_ms[node.id] = reply->message.uptime_ms;

@@ -7,11 +7,10 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <utility>
 
 #include "esc/base/text.h"
+#include "esc/client/small_file.h"
 
 namespace esc::esctl {
 
@@ -85,14 +84,6 @@ Status write_private_file(const std::string& path, std::string_view text) {
   return status;
 }
 
-Result<std::string> read_whole_file(const std::string& path) {
-  errno = 0;
-  std::ifstream file(path, std::ios::binary);
-  const bool is_empty = file.peek() == std::ifstream::traits_type::eof();
-  if (is_empty && errno != 0) return std::unexpected(system_error("cannot read " + shown(path)));
-  return std::string{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-}
-
 Result<SecureFolder> SecureFolder::open(const std::string& path) {
   if (Status status = make_directory(path); !status) return std::unexpected(status.error());
   return SecureFolder(path);
@@ -103,7 +94,7 @@ bool SecureFolder::has(const std::string& name) const {
 }
 
 Result<std::string> SecureFolder::read(const std::string& name) const {
-  return read_whole_file(path_ + "/" + name);
+  return client::read_small_file(path_ + "/" + name);
 }
 
 Status SecureFolder::add(const std::string& name, std::string_view text) const {

@@ -10,7 +10,6 @@
 
 namespace esc::esctl {
 
-[[nodiscard]] Result<std::string> read_whole_file(const std::string& path);
 // Creates a file with mode 0600, or fails with Errc::already_exists. Under sudo, the invoking user becomes
 // the owner. The function removes the file if it cannot write all of it.
 [[nodiscard]] Status write_private_file(const std::string& path, std::string_view text);

@@ -116,9 +116,8 @@ bool SecureGuide::open_ports() const {
   const bool has_peers = plan_.size() > 1;
   const Step open{.is_done = [this](const SecureNode& node) { return probe_.takes_logins(node); },
                   .commands =
-                      [&](const SecureNode& node, const std::string& folder) {
-                        const bool closes = joins_closed_cluster() && probe_.knows_kafka_tls(node);
-                        return commands_to_open(folder, has_peers, closes);
+                      [&](const SecureNode&, const std::string& folder) {
+                        return commands_to_open(folder, has_peers, joins_closed_cluster());
                       },
                   .result = "accepts clients with TLS and authentication",
                   .needs_files = true};
@@ -136,13 +135,6 @@ Status SecureGuide::verify_nodes() const {
   for (const SecureNode& node : plan_) {
     const auto settings = probe_.settings(node);
     if (!settings) return std::unexpected(settings.error());
-    // An older node would not start with the key, and its HTTP server could not reach the closed nodes.
-    if (!settings->knows_kafka_tls)
-      return fail(
-          Errc::unsupported,
-          fmt::format("node {} runs a release without kafka.tls, so the plaintext ports stay. Upgrade "
-                      "all nodes, and run this command again",
-                      node.id));
     if (Status status = probe_.verify(node, *settings); !status) return status;
   }
   return {};

@@ -7,8 +7,8 @@
 #include <sstream>
 
 #include "esc/base/random_bytes.h"
-#include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
+#include "esc/migration/setting_names.h"
 
 namespace esc::esctl {
 
@@ -112,11 +112,11 @@ std::string edit_settings(const std::string& expressions) {
   return "sudo sed -i" + expressions + " /etc/escd/escd.toml";
 }
 
-// Writes `login`, the released name of `require_authentication`, because the node may run an earlier release
-// or be downgraded to one. An existing key is deleted under either name.
+// Deletes the old name of `require_authentication`, whose value could contradict the new line.
 std::string closing_keys(bool has_peers) {
-  return delete_key("kafka", "require_authentication") + set_key("kafka", "tls", "true") +
-         set_key("kafka", "login", "true") + set_key("admin", "tls", "true") +
+  constexpr std::string_view kKey = "require_authentication";
+  return delete_key("kafka", migration::stored_setting_name(kKey)) + set_key("kafka", "tls", "true") +
+         set_key("kafka", kKey, "true") + set_key("admin", "tls", "true") +
          (has_peers ? set_key("peer", "tls", R"("require")") : "");
 }
 
@@ -143,9 +143,8 @@ void add_host(SecureNode& node, const std::string& host) {
 }
 
 void NodeSecurity::take(std::string_view key, std::string_view value) {
-  if (key == "kafka.tls") knows_kafka_tls = true;
   if (key == "kafka.tls") kafka_tls = value == "true";
-  if (standard_setting_name(key) == "kafka.require_authentication") kafka_login = value == "true";
+  if (migration::standard_setting_name(key) == "kafka.require_authentication") kafka_login = value == "true";
   if (key == "admin.tls") admin_tls = value == "true";
   if (key == "admin.listen") admin_listen = value;
   if (key == "cluster.nodes") has_peer_port = value.contains("peer");
@@ -204,12 +203,6 @@ std::optional<SecurePlan> parse_plan(std::string_view text) {
   return plan;
 }
 
-std::string host_of(std::string_view address) {
-  std::string_view host = address.substr(0, address.rfind(':'));
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return std::string(host);
-}
-
 std::string secure_bootstrap(const SecurePlan& plan) {
   std::string text;
   for (const SecureNode& node : plan) text += (text.empty() ? "" : ",") + node.secure;
@@ -234,7 +227,8 @@ std::string advertise_line(const SecurePlan& plan) {
 std::string node_settings(const SecurePlan& plan, const SecureNode& node) {
   const bool is_ipv6 = node.secure.starts_with('[');
   return fmt::format(
-      "\n[[kafka.listeners]]\nname = \"secure\"\nlisten = \"{}:{}\"\n{}\ntls = true\nlogin = true\n",
+      "\n[[kafka.listeners]]\nname = \"secure\"\nlisten = \"{}:{}\"\n{}\ntls = true\nrequire_authentication "
+      "= true\n",
       is_ipv6 ? "[::]" : "0.0.0.0", node.secure.substr(node.secure.rfind(':') + 1), advertise_line(plan));
 }
 

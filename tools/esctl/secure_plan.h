@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "esc/base/host_port.h"
+
 namespace esc::esctl {
 
 struct SecureNode {
@@ -32,8 +34,7 @@ struct PlaintextPort {
 
 // The settings of a running node that decide which ports have TLS.
 struct NodeSecurity {
-  bool knows_kafka_tls = false;  // false for older releases
-  bool has_peer_port = false;    // the node belongs to a cluster, if only as its sole member
+  bool has_peer_port = false;  // the node belongs to a cluster, if only as its sole member
   bool kafka_tls = false;
   bool kafka_login = false;
   bool admin_tls = false;
@@ -56,8 +57,6 @@ struct NodeSecurity {
 // Returns nullopt if the text is malformed.
 [[nodiscard]] std::optional<SecurePlan> parse_plan(std::string_view text);
 
-// Returns the host without port and brackets.
-[[nodiscard]] std::string host_of(std::string_view address);
 // Returns the new listeners as a bootstrap server list.
 [[nodiscard]] std::string secure_bootstrap(const SecurePlan& plan);
 // Returns the node's subdirectory, such as "node-1".

@@ -19,9 +19,8 @@ Deadline probe_deadline() {
   return std::chrono::steady_clock::now() + std::chrono::seconds(3);
 }
 
-Status check_served(const std::string& address, client::Access access) {
-  const ScopedAccess for_probe(std::move(access));
-  auto connection = connect_to(address, probe_deadline());
+Status check_served(const std::string& address, const client::Access& access) {
+  auto connection = connect_to(address, probe_deadline(), {.settings = &access});
   if (!connection) return std::unexpected(connection.error());
   const auto metadata = client::metadata_of(*connection, {});
   if (!metadata) return std::unexpected(metadata.error());
@@ -35,21 +34,22 @@ client::Access without_login(client::Access access) {
 }
 
 template <class Response, class Request>
-Result<Reply<Response>> ask_at(const std::string& address, client::Access access, const Request& request) {
-  const ScopedAccess for_probe(std::move(access));
-  auto connection = connect_to(address, probe_deadline());
+Result<Reply<Response>> ask_at(const std::string& address, const client::Access& access,
+                               const Request& request) {
+  auto connection = connect_to(address, probe_deadline(), {.settings = &access});
   if (!connection) return std::unexpected(connection.error());
   return connection->call<Response>(request);
 }
 
-Result<NodeSecurity> settings_at(const std::string& address, client::Access access, std::int32_t node) {
+Result<NodeSecurity> settings_at(const std::string& address, const client::Access& access,
+                                 std::int32_t node) {
   constexpr std::int8_t kBrokerResource = 4;
   constexpr std::int8_t kDefaultSource = 5;
   const std::string name = std::to_string(node);
   const wire::DescribeConfigsRequest::Resource resource{
       .resource_type = kBrokerResource, .resource_name = name, .configuration_keys = std::nullopt};
   const auto reply = ask_at<wire::DescribeConfigsResponse>(
-      address, std::move(access), wire::DescribeConfigsRequest{.resources = {&resource, 1}});
+      address, access, wire::DescribeConfigsRequest{.resources = {&resource, 1}});
   if (!reply) return std::unexpected(reply.error());
   NodeSecurity settings;
   for (const auto& result : reply->message.results) {
@@ -98,11 +98,6 @@ Result<NodeSecurity> SecureProbe::settings(const SecureNode& node) const {
   return settings_at(node.secure, administrator_, node.id);
 }
 
-bool SecureProbe::knows_kafka_tls(const SecureNode& node) const {
-  const auto known = settings_at(node.open, access_for_first_port(node), node.id);
-  return known && known->knows_kafka_tls;
-}
-
 Status SecureProbe::verify(const SecureNode& node, const NodeSecurity& settings) const {
   if (settings.kafka_tls) {
     if (const Status served = check_served(node.open, administrator_); !served)
@@ -146,8 +141,7 @@ bool SecureProbe::knows_secret(const SecureNode& node, const std::string& secret
   client::Access as_node = administrator_;
   as_node.login = client::SaslCredentials{
       .hash = auth::Hash::sha_256, .user = std::move(user), .password = std::move(password)};
-  const ScopedAccess access(std::move(as_node));
-  return connect_to(node.secure, probe_deadline()).has_value();
+  return connect_to(node.secure, probe_deadline(), {.settings = &as_node}).has_value();
 }
 
 bool SecureProbe::takes_one_secret(const SecureNode& node) const {
@@ -166,13 +160,13 @@ Result<Reply<wire::DescribeClientsResponse>> SecureProbe::clients(const SecureNo
 
 // A node that has no secure listener yet accepts the administrator's SCRAM login at kafka.listen.
 bool SecureProbe::is_whole(const SecurePlan& plan) const {
+  const client::Access plaintext{.tls = false, .login = administrator_.login};
   ClusterReport report;
   for (const SecureNode& node : plan) {
-    const ScopedAccess with_tls(administrator_);
-    report.nodes.push_back(report_node(node.id, node.secure, probe_deadline()));
+    report.nodes.push_back(
+        report_node(node.id, node.secure, probe_deadline(), {.settings = &administrator_}));
     if (report.nodes.back().answered()) continue;
-    const ScopedAccess plaintext(client::Access{.tls = false, .login = administrator_.login});
-    report.nodes.back() = report_node(node.id, node.open, probe_deadline());
+    report.nodes.back() = report_node(node.id, node.open, probe_deadline(), {.settings = &plaintext});
   }
   return caught_up(report);
 }

@@ -26,8 +26,6 @@ class SecureProbe {
   [[nodiscard]] bool is_closed(const SecureNode& node) const;
   // Returns the node's running configuration, which can differ from its file.
   [[nodiscard]] Result<NodeSecurity> settings(const SecureNode& node) const;
-  // Returns whether the node's release supports kafka.tls. Use it before the node has a secure listener.
-  [[nodiscard]] bool knows_kafka_tls(const SecureNode& node) const;
   [[nodiscard]] Result<Reply<wire::DescribeClientsResponse>> clients(const SecureNode& node) const;
   // Connects to the ports that these settings encrypt, and checks that they use TLS.
   [[nodiscard]] Status verify(const SecureNode& node, const NodeSecurity& settings) const;

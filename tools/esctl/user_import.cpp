@@ -12,8 +12,8 @@
 
 #include "administrator.h"
 #include "commands.h"
-#include "esc/base/setting_aliases.h"
 #include "esc/client/acl_import.h"
+#include "esc/migration/setting_names.h"
 #include "esc/wire/api/alter_client_quotas.h"
 #include "esc/wire/api/describe_client_quotas.h"
 #include "esc/wire/api/describe_configs.h"
@@ -85,10 +85,10 @@ Result<std::set<std::string>> locked_users(Client& source) {
 }
 
 Result<ImportSource> read_source(const Options& options, const UserImportOptions& from) {
-  auto access = read_source_access(from.command_config);
+  const auto access = read_source_access(from.command_config);
   if (!access) return std::unexpected(access.error());
-  const ScopedAccess for_kafka(std::move(*access));
-  auto kafka = cluster_at(client::addresses_in(from.bootstrap)).any(options.deadline());
+  const ClusterAccess for_source{.settings = &*access, .option = ConfigOption::from_config};
+  auto kafka = cluster_at(client::addresses_in(from.bootstrap), for_source).any(options.deadline());
   if (!kafka) return std::unexpected(kafka.error());
   const auto users = kafka->call<wire::DescribeUserScramCredentialsResponse>(
       wire::DescribeUserScramCredentialsRequest{.users = std::nullopt});
@@ -117,7 +117,7 @@ Result<ImportSource> read_source(const Options& options, const UserImportOptions
             "remove them at the source, then import again:\n  {}",
             fmt::join(source.acls.unenforceable, "\n  ")));
   kafka->set_deadline(options.deadline());
-  // Earlier releases imported without DescribeConfigs, so a denial only leaves the quotas out.
+  // The DescribeConfigs permission is optional, so a denial only leaves the quotas out.
   bool is_denied = false;
   source.quotas = all_quotas(*kafka, &is_denied);
   if (!source.quotas && !is_denied && kafka->offers(wire::ApiKey::describe_client_quotas))
@@ -230,7 +230,8 @@ void Importer::warn_unless_enforced() {
   for (const auto& result : reply->message.results) {
     if (result.error_code != wire::ErrorCode::none) return;
     for (const auto& config : result.configs)
-      if (released_setting_name(config.name) == "kafka.rights" && config.value == "on") return;
+      if (migration::standard_setting_name(config.name) == "kafka.authorization" && config.value == "on")
+        return;
   }
   fmt::print(stderr,
              "esctl: this cluster does not enforce ACLs yet. Before clients connect, run: esctl config set "

@@ -5,7 +5,7 @@
 // (tuning/<name>.toml), the configuration file, environment variables and the command line. Most keys are
 // named after their fields. For example, `config.tuning.wal.segment_bytes` is `segment_bytes` under
 // `[tuning.wal]`. A plain integer has the unit in the key's name, and text with a unit ("64MiB", "10ms",
-// "7d") is also accepted. The keys in esc/base/setting_aliases.h have two names.
+// "7d") is also accepted.
 //
 // After load_config() succeeds, all fields are in range and consistent with each other, so other modules do
 // not check them again.
@@ -21,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "esc/base/host_port.h"
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
 #include "esc/base/units.h"
@@ -33,11 +34,6 @@
 
 namespace esc::app {
 
-struct HostPort {
-  std::string host;        // name, IPv4 or IPv6 address without brackets
-  std::uint16_t port = 0;  // 0 lets the kernel pick a free port
-  friend bool operator==(const HostPort&, const HostPort&) = default;
-};
 // Parses "host:port" or "[ipv6]:port".
 [[nodiscard]] Result<HostPort> parse_host_port(std::string_view text);
 [[nodiscard]] std::string to_string(const HostPort& address);
@@ -350,8 +346,6 @@ struct TuningConfig {
 
 enum class LogLevel : std::uint8_t { error, warn, info, debug };
 enum class LogFormat : std::uint8_t { text, json };
-[[nodiscard]] std::string_view to_string(LogLevel level);
-[[nodiscard]] std::string_view to_string(LogFormat format);
 
 // [log]
 struct LogConfig {

@@ -10,10 +10,10 @@
 #include "../requests/respond.h"
 #include "client_call.h"
 #include "esc/auth/node_access.h"
-#include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/catalog/node_settings.h"
 #include "esc/catalog/replication_factor.h"
+#include "esc/migration/setting_names.h"
 #include "esc/wire/api/incremental_alter_configs.h"
 #include "handlers.h"
 
@@ -108,17 +108,18 @@ void handle_incremental_alter_configs(Broker& broker, Request& request) {
 namespace {
 
 void Draft::add(Operation operation, std::string_view name, wire::NullableString value) {
-  // The checks below, the catalog and nodes of earlier releases know only the released name of a setting.
+  // The checks below and the controller use the name under which the catalog stores the setting.
   const auto* const configure = std::get_if<catalog::ConfigureOwner>(&admin_request.asked);
   const bool is_node_setting = configure != nullptr && configure->owner.type == catalog::kResourceBroker;
-  const std::string_view key = is_node_setting ? released_setting_name(name) : name;
+  const std::string_view key = is_node_setting ? migration::stored_setting_name(name) : name;
   if (!keys.insert(key).second)
     admin_request.reject(wire::ErrorCode::invalid_request, shown(name) + " is specified more than once");
   if (!value && operation != Operation::remove)
     admin_request.reject(wire::ErrorCode::invalid_config, shown(name) + " has no value");
   if (catalog::is_about_access(key) && !may_change_access) {
     admin_request.reject(wire::ErrorCode::cluster_authorization_failed,
-                         "only an administrator may change " + std::string(standard_setting_name(key)) +
+                         "only an administrator may change " +
+                             std::string(migration::standard_setting_name(key)) +
                              "; authenticate as an administrator, or run esctl config set with --socket "
                              "DATA_DIR/admin.sock on a node");
   }
@@ -162,11 +163,6 @@ Draft add_admin_request(CoreContext& context, AdminCall& call, Named& named, std
   } else if (type != catalog::kResourceBroker && (type != catalog::kResourceGroup || name.empty())) {
     admin_request.reject(wire::ErrorCode::invalid_request,
                          "only topics (2), brokers (4) and named consumer groups (32) can be configured");
-  } else if (context.cluster().level() < FeatureLevel(2)) {
-    admin_request.reject(
-        wire::ErrorCode::invalid_request,
-        "dynamic settings of nodes and consumer groups need feature level 2: upgrade all nodes, "
-        "then run esctl cluster upgrade --finalize. Until then, use the configuration file");
   }
   return {admin_request, std::get<catalog::ConfigureOwner>(admin_request.asked).wanted, context, request,
           request.client().administrator && !request.client().is_node()};

@@ -10,9 +10,9 @@
 #include "../core/access.h"
 #include "../core/settings.h"
 #include "../requests/respond.h"
-#include "esc/base/setting_aliases.h"
 #include "esc/catalog/node_settings.h"
 #include "esc/catalog/topic_keys.h"
+#include "esc/migration/setting_names.h"
 #include "esc/wire/api/group_lag.h"
 #include "esc/wire/api/list_config_resources.h"
 #include "handlers.h"
@@ -57,7 +57,6 @@ struct Alike {
 };
 
 bool is_this_node(const CoreContext& context, std::string_view name);
-void add_standard_names(std::vector<Setting>& settings);
 void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
             DescribedResource& described);
 std::vector<Setting> settings_of_group(const BrokerOptions& options, const catalog::Settings& own);
@@ -78,7 +77,6 @@ void handle_describe_configs(Broker& broker, Request& request) {
     const auto [found, added] = described.try_emplace(Alike(resource, own));
     if (added) {
       found->second.settings = settings_of();
-      if (names_keys(resource)) add_standard_names(found->second.settings);
       encode(*asked, resource, found->second);
     }
     return std::span<const Response::Config>(found->second.answers);
@@ -170,18 +168,6 @@ bool is_this_node(const CoreContext& context, std::string_view name) {
   return name.empty() || NodeId(node) == context.options().node;
 }
 
-// Adds a copy of each renamed setting under its standard name, so that a client that requests specific keys
-// finds each one under the name that it sent.
-void add_standard_names(std::vector<Setting>& settings) {
-  for (const SettingAlias& alias : kSettingAliases) {
-    const auto found = std::ranges::find(settings, alias.released, &Setting::key);
-    if (found == settings.end()) continue;
-    Setting copy = *found;
-    copy.key = alias.standard;
-    settings.push_back(std::move(copy));
-  }
-}
-
 void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
             DescribedResource& described) {
   std::size_t layers = 0;
@@ -189,12 +175,16 @@ void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
   described.synonyms.reserve(layers);  // spans point into this vector
   described.answers.reserve(described.settings.size());
   for (const Setting& setting : described.settings) {
-    if (names_keys(resource) &&
-        std::ranges::find(*resource.configuration_keys, setting.key) == resource.configuration_keys->end())
-      continue;
+    std::string_view name = setting.key;
+    if (names_keys(resource)) {
+      const auto& keys = *resource.configuration_keys;
+      const auto requested = std::ranges::find(keys, name, migration::standard_setting_name);
+      if (requested == keys.end()) continue;
+      name = *requested;  // the client looks for the name that it sent
+    }
     Response::Config& answer = described.answers.emplace_back();
     const Setting::Layer& in_force = setting.layers.front();
-    answer.name = setting.key;
+    answer.name = name;
     if (!setting.secret) answer.value = std::string_view(in_force.value);
     answer.is_sensitive = setting.secret;
     answer.read_only = setting.read_only;

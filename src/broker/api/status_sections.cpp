@@ -10,7 +10,6 @@
 #include "../requests/clients.h"
 #include "../requests/connection.h"
 #include "../requests/respond.h"
-#include "esc/base/setting_aliases.h"
 #include "esc/broker/process_inspector.h"
 #include "esc/catalog/replication_factor.h"
 #include "shown_settings.h"
@@ -129,7 +128,7 @@ std::vector<wire::LatencyBudget> list_budgets(const std::vector<flight::BudgetUs
 std::vector<wire::NodeStatusResponse::Setting> list_settings(const std::vector<Setting>& settings) {
   std::vector<wire::NodeStatusResponse::Setting> listed;
   for (const Setting& setting : settings) {
-    listed.push_back({.name = standard_setting_name(setting.key),
+    listed.push_back({.name = setting.key,
                       .source = std::to_underlying(setting.layers.front().source),
                       .read_only = setting.read_only,
                       .documentation = setting.documentation});
@@ -138,7 +137,6 @@ std::vector<wire::NodeStatusResponse::Setting> list_settings(const std::vector<S
     listed.back().value = std::string_view(setting.layers.front().value);
     listed.back().default_value = last.source == Source::built_in ? std::string_view(last.value) : "";
   }
-  std::ranges::sort(listed, {}, &wire::NodeStatusResponse::Setting::name);
   return listed;
 }
 

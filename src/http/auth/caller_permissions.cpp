@@ -19,7 +19,7 @@ constexpr Nanos kPermissionsTimeout = 2 * kSecond;
 // This function and the next two return nothing if the request fails.
 Task<std::optional<bool>> read_enforcement(const Kafka::Lease& broker, std::int32_t node) {
   const std::string name = std::to_string(node);
-  const wire::String key = "kafka.rights";
+  const wire::String key = "kafka.authorization";
   const wire::DescribeConfigsRequest::Resource resource{
       .resource_type = async_client::ConfigOwner::kBroker,
       .resource_name = name,

@@ -4,6 +4,7 @@
 #include "../services.h"
 #include "esc/async_client/configs.h"
 #include "esc/auth/credential.h"
+#include "esc/migration/setting_names.h"
 #include "esc/wire/api/alter_user.h"
 #include "esc/wire/api/describe_users.h"
 #include "page.h"
@@ -27,9 +28,11 @@ Task<Json> authorization_mode(Kafka& kafka) {
   const async_client::ConfigOwner everywhere = async_client::ConfigOwner::all_brokers();
   const auto configs = co_await async_client::describe_configs(kafka, everywhere);
   if (!configs) co_return Json(nullptr);
-  for (const auto& config : configs->message.results[0].configs)
-    if (config.name == "kafka.rights") co_return Json(config.value.value_or("off"));
-  co_return Json("off");
+  for (const auto& config : configs->message.results[0].configs) {
+    if (migration::standard_setting_name(config.name) == "kafka.authorization" && config.value)
+      co_return Json(*config.value);
+  }
+  co_return Json(nullptr);
 }
 
 Task<HandlerResult> alter_user(Call& call, const wire::AlterUserRequest& change) {

@@ -6,13 +6,14 @@
 #include "../handlers.h"
 #include "esc/async_client/configs.h"
 #include "esc/async_client/topic_directory.h"
-#include "esc/base/setting_aliases.h"
+#include "esc/migration/setting_names.h"
 #include "v3.h"
 
 namespace esc::http {
 
 namespace {
 
+using migration::standard_setting_name;  // a node of release 0.4.0 reports the old names
 using Config = wire::DescribeConfigsResponse::Config;
 
 constexpr std::int64_t kTopicsMax = 1'000;  // topics on one page of v3_all_topic_configs()
@@ -75,9 +76,10 @@ v3::Resource place_of(const Call& call, const async_client::ConfigOwner& owner, 
 }
 
 Json config_json(const Call& call, const Owned& owned, const Config& config) {
-  Json json = place_of(call, owned.owner, config.name).begin(owned.kind);
+  const std::string_view name = standard_setting_name(config.name);
+  Json json = place_of(call, owned.owner, name).begin(owned.kind);
   json.update(owned.known);
-  json["name"] = config.name;
+  json["name"] = name;
   json["value"] = value_json(config.value);
   json["is_default"] = config.config_source == 5;
   json["is_read_only"] = config.read_only;
@@ -85,7 +87,7 @@ Json config_json(const Call& call, const Owned& owned, const Config& config) {
   json["source"] = source_name(config.config_source);
   json["synonyms"] = Json::array();
   for (const auto& synonym : config.synonyms) {
-    json["synonyms"].push_back({{"name", synonym.name},
+    json["synonyms"].push_back({{"name", standard_setting_name(synonym.name)},
                                 {"value", value_json(synonym.value)},
                                 {"source", source_name(synonym.source)}});
   }
@@ -178,7 +180,8 @@ Task<HandlerResult> v3_config(Call& call) {
   const auto reply = co_await async_client::describe_configs(call.kafka, owned->owner);
   if (!reply) co_return std::unexpected(reply.error());
   const auto& configs = reply->message.results[0].configs;
-  const auto found = std::ranges::find(configs, released_setting_name(call.parts.back()), &Config::name);
+  const auto found = std::ranges::find(configs, standard_setting_name(call.parts.back()),
+                                       [](const Config& each) { return standard_setting_name(each.name); });
   if (found == configs.end())
     co_return reject(404, 40403, owned->owner.shown() + ": there is no setting " + call.parts.back());
   co_return json_response(config_json(call, *owned, *found));

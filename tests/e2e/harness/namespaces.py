@@ -63,11 +63,11 @@ class Network:
     def lane(self, number: int, port: str) -> dict[str, str]:
         """Keys of tuning.net. DPDK gets a card of its own, as a virtual function would be."""
         if port != "dpdk":
-            return {"lane": port}
+            return {"datagram_path": port}
         if "lane0" not in self.inside(number, "ip", "link"):
             self._plug(number, f"l{number}", "lane0")
             self.inside(number, "ip", "link", "set", "lane0", "arp", "off")
-        return {"lane": port, "lane_device": "lane0", "lane_address": f"10.77.0.{100 + number}"}
+        return {"datagram_path": port, "datagram_device": "lane0", "datagram_address": f"10.77.0.{100 + number}"}
 
     def cut(self, source: int, target: int) -> None:
         """From now on nothing that the kernel of `source` sends reaches `target`. Neither end is told, as with a broken switch."""

@@ -207,8 +207,9 @@ def three_ports_understand_each_other_and_encrypt_as_their_links_do(context: Con
 def who_cannot_have_a_lane_says_why_and_stays_on_tcp(context: Context) -> None:
     cluster = LaneCluster(context, ["udp", "udp", "xdp"], STEADY.replace("cores = 1", "cores = 2"))
     third = cluster[3]
-    for settings, why in ((["lane_device=eht0"], 'there is no network interface "eht0"'), (["lane_device=lo"], "lo is not an Ethernet interface"),
-                          (["lane_address=10.77.0.33"], "no local network interface has the address 10.77.0.33")):
+    for settings, why in ((["datagram_device=eht0"], 'there is no network interface "eht0"'),
+                          (["datagram_device=lo"], "lo is not an Ethernet interface"),
+                          (["datagram_address=10.77.0.33"], "no local network interface has the address 10.77.0.33")):
         lane = plan_of(third, *(f"tuning.net.{each}" for each in settings))["lane"]
         check(lane["port"] == "off" and lane["why_not"].startswith(why), f"{settings}: {lane}")
     lane = plan_of(third)["lane"]

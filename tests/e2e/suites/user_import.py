@@ -35,6 +35,15 @@ class Migration:
 
 
 @test()
+def a_failed_connection_to_the_source_names_its_option(context: Context) -> None:
+    source = context.start()
+    settings = context.dir / "source.properties"
+    settings.write_text("security.protocol=SSL\n")
+    errors = esctl(context, "user", "import", "--from", source.bootstrap, "--from-config", str(settings), succeeds=False)
+    check("--from-config" in errors and "--command-config" not in errors, errors)
+
+
+@test()
 def a_deny_for_a_range_and_quotas_are_imported(context: Context) -> None:
     migration = Migration(context, (ALLOW, "User:ann", "*", "salaries"), (DENY, "User:ann", "127.0.0.0/8", "salaries"))
     for node, *quota in ((migration.source, "--user", "ann", "producer_byte_rate=2000", "consumer_byte_rate=2000"),
