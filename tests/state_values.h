@@ -22,4 +22,14 @@ inline std::vector<std::byte> newest_values(ByteView records) {
   return all;
 }
 
+// Saves the whole state, and returns what load() takes.
+std::vector<std::byte> saved_state(auto&& state) {
+  StateRecords records;
+  state.begin_saving(records, true);
+  do {
+    records.set_budget(1 << 20);
+  } while (!state.save_some());
+  return newest_values(records.bytes());
+}
+
 }  // namespace esc

@@ -85,7 +85,7 @@ Broker::Broker(io::Env env, obs::LogSource log, obs::Scope& metrics, const Broke
       fetches_(std::make_unique<Fetches>(context_, request_manager_.response_pool())),
       producer_ids_(std::make_unique<ProducerIds>(rpc())),
       record_reader_(std::make_unique<RecordReader>(context_)),
-      replica_watch_(std::make_unique<ReplicaWatch>(context_, rpc())),
+      replica_watch_(std::make_unique<ReplicaWatch>(context_)),
       core_reporter_(std::make_unique<CoreReporter>(context_, *replica_watch_)),
       group_metrics_(std::make_unique<GroupMetrics>(context_, rpc(), *coordinators_, *replica_watch_,
                                                     request_manager_.response_pool(), metrics)),

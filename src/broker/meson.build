@@ -3,7 +3,7 @@ module_sources = files(
   'core/raft_group_table.cpp', 'core/service_router.cpp', 'core/settings.cpp',
   'requests/buffer_pool.cpp', 'requests/client_history.cpp', 'requests/clients.cpp', 'requests/connection.cpp', 'requests/authentication.cpp', 'requests/memory_queue.cpp', 'requests/quotas.cpp',
   'requests/connection_detach.cpp', 'requests/connection_mover.cpp', 'requests/request_manager.cpp', 'requests/request_memory.cpp',
-  'cluster/client_address.cpp', 'cluster/redirect.cpp', 'cluster/in_sync_message.cpp', 'cluster/catalog_waiters.cpp', 'cluster/leader_hints.cpp',
+  'cluster/client_address.cpp', 'cluster/redirect.cpp', 'cluster/catalog_waiters.cpp', 'cluster/leader_hints.cpp',
   'cluster/core_reporter.cpp', 'cluster/node_reports.cpp', 'cluster/report_exchange.cpp',
   'cluster/due_deletions.cpp', 'cluster/limit_survey.cpp', 'cluster/node_liveness.cpp', 'cluster/node_watch.cpp', 'cluster/quorum_status.cpp', 'cluster/replica_lists.cpp', 'cluster/replica_watch.cpp',
   'produce/expected_batches.cpp', 'produce/produce_queue.cpp', 'produce/produce_round.cpp', 'produce/produce_stream.cpp',

@@ -62,8 +62,6 @@ void Broker::serve_replica(replica::RaftGroup& group, const peer::RpcCaller& cal
       return producer_ids_->on_request(group, caller, context_.env().clock.now());
     case peer::kServiceAudit: return audit_topic_->store(group, caller, payload);
     case peer::kServiceOffsetRead: return coordinators_->forwarded_reads().on_request(group, caller, payload);
-    case peer::kServiceInSync:
-      return replica_watch_->on_in_sync(group.id(), caller.address.node, caller.service.tag, payload);
     case peer::kServiceBalance: return group.hurry_balance();
     case peer::kServiceTransactions: return transactions_->on_messages(group, payload);
     case peer::kServiceLagRequest: return lag_service_->on_request(group, caller, payload);

@@ -9,10 +9,10 @@
 namespace esc::catalog {
 namespace {
 
-// The catalog is saved in the lowest version that can represent it. Version 2 adds nodes. Version 3 adds
+// Each version of the saved catalog extends the previous one. Version 2 adds nodes. Version 3 adds
 // leader preferences, the Raft group count and dynamic settings. Version 4 adds users, ACLs and quotas.
 // Version 5 adds credential origins, user groups, logouts, placements, draining nodes, mirrors and a split.
-// Version 6 adds the fence and the deleted topics.
+// Version 6 adds the fence and the deleted topics. save() writes version 5 unless it needs version 6.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;
@@ -412,38 +412,21 @@ void Catalog::save(std::vector<std::byte>& out) const {
     if (source.hold != PromotionHold()) holds.emplace_back(id, source.hold);
   }
   const bool of_level_5 = fence_ != Fence(0) || !holds.empty();
-  const bool of_level_4 =
-      of_level_5 || !mirrors_.empty() || !sources.empty() || !logouts_.empty() || !placements_.empty() ||
-      !draining_.empty() || std::ranges::any_of(users_, [](const auto& named) {
-        return named.second.origin != CredentialOrigin::unrecorded || !named.second.groups.empty();
-      });
-  const bool of_level_3 = !users_.empty() || !acls_.empty() || !quotas_.empty() || of_level_4;
-  const bool of_level_2 =
-      !leader_preferences_.empty() || !settings_.empty() || groups_ != RaftGroupCount() || of_level_3;
-  const bool with_nodes = !nodes_.nodes.empty() || of_level_2;
-  writer.number(of_level_5   ? kStateVersionOfLevel5
-                : of_level_4 ? kStateVersionOfLevel4
-                : of_level_3 ? kStateVersionOfLevel3
-                : of_level_2 ? kStateVersionOfLevel2
-                : with_nodes ? kStateVersionWithNodes
-                             : kStateVersion);
+  writer.number(of_level_5 ? kStateVersionOfLevel5 : kStateVersionOfLevel4);
   write_fields(writer, applied_);
   write_fields(writer, next_partition_id_);
   writer.number(static_cast<std::uint32_t>(topics_.size()));
   for (const auto& [name, topic] : topics_) write_fields(writer, topic);
-  if (with_nodes) write_fields(writer, nodes_);
-  if (!of_level_2) return;
+  write_fields(writer, nodes_);
   write_fields(writer, leader_preferences_);
   write_fields(writer, settings_);
   write_fields(writer, groups_);
-  if (!of_level_3) return;
   writer.number(static_cast<std::uint32_t>(users_.size()));
   for (const auto& [name, user] : users_) write_fields(writer, user);
   writer.number(static_cast<std::uint32_t>(acl_count_));
   for (const auto& [principal, rules] : acls_)
     for (const auth::Acl& rule : rules) write_fields(writer, rule);
   write_fields(writer, quotas_);
-  if (!of_level_4) return;
   for (const auto& [name, user] : users_) {
     write_fields(writer, user.origin);
     write_fields(writer, user.groups);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "esc/base/quantity.h"
+#include "esc/base/host_port.h"
 #include "esc/base/text.h"
 #include "esc/catalog/replication_factor.h"
 #include "esc/catalog/topic_keys.h"
@@ -27,10 +27,8 @@ bool is_plain_name(std::string_view name) {
 }
 
 bool is_host_and_port(std::string_view address) {
-  const std::size_t colon = address.rfind(':');
-  if (colon == std::string_view::npos || colon == 0 || !is_text(address)) return false;
-  const std::int64_t port = parse_integer(address.substr(colon + 1)).value_or(0);
-  return port > 0 && port <= std::numeric_limits<std::uint16_t>::max() && !address.contains('/');
+  const auto split = split_host_port(address);
+  return split && split->port > 0 && !address.contains('/');
 }
 
 // Returns null if the definition is valid.
@@ -139,8 +137,6 @@ Validated remove_mirror(const Catalog& master, const Mirror& mirror) {
 Validated validate_mirror_change(const ValidationContext& context, const Catalog& master,
                                  const ChangeMirror& change) {
   using Action = wire::MirrorAction;
-  if (context.level < kLevelOfMirrors)
-    return rejected(wire::ErrorCode::policy_violation, std::string(kMirrorsNeedLevel));
   if (change.action == Action::create) return create_mirror(context, master, change);
   const Mirror* const mirror = master.find_mirror(change.mirror.name);
   if (mirror == nullptr)

@@ -25,8 +25,8 @@ Status check_replicas(const Catalog& catalog, const NodeOptions& options, const 
     const auto report = reports.find(node);
     if (report != reports.end() &&
         (is_nearly_full(report->second.data_disk) || is_nearly_full(report->second.wal_disk)))
-      return fail(Errc::no_space,
-                  name + " has less than 512 MiB of free disk space; delete data or add space");
+      return fail(Errc::no_space, name + " has less than " + std::to_string(kSplitFreeBytesMin / kMiB) +
+                                      " MiB of free disk space; delete data or add space");
     if (report == reports.end() || std::ranges::count(led->in_sync, node) == 0)
       return fail(Errc::busy, "its replica on " + name + " is not in sync; see esctl cluster status");
   }

@@ -7,8 +7,8 @@
 namespace esc::catalog {
 namespace {
 
-// Returns true if esctl derived all the user's credentials from one password. Below feature level 4, only the
-// salt length shows this. Java and librdkafka use longer salts.
+// Returns true if esctl derived all the user's credentials from one password. If the origin is unrecorded,
+// only the salt length shows this. Java and librdkafka use longer salts.
 bool has_one_password(const User& user) {
   if (user.origin != CredentialOrigin::unrecorded) return user.origin == CredentialOrigin::one_password;
   return user.credentials.size() > 1 &&

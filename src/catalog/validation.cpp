@@ -8,7 +8,6 @@
 #include <set>
 
 #include "esc/base/quantity.h"
-#include "esc/base/setting_aliases.h"
 #include "esc/base/text.h"
 #include "esc/catalog/moves.h"
 #include "esc/catalog/node_settings.h"
@@ -19,7 +18,7 @@
 #include "esc/catalog/splits.h"
 #include "esc/catalog/topic_keys.h"
 #include "esc/catalog/user_change.h"
-#include "esc/wire/api/group_lag.h"
+#include "esc/migration/setting_names.h"
 #include "mirror_rules.h"
 #include "new_partitions.h"
 
@@ -72,40 +71,15 @@ const std::string* colliding_topic(const Catalog& master, std::string name, std:
   return nullptr;
 }
 
-// Returns the topic defaults. Below feature level 2, a batch must fit into one WAL frame.
-TopicSettings defaults_now(const ValidationContext& context) {
-  TopicSettings defaults = context.options.topic_defaults;
-  if (context.level < FeatureLevel(2))
-    defaults.message_bytes_limit = std::max(TopicSettings().message_bytes_limit, defaults.max_message_bytes);
-  return defaults;
-}
-
-// An older node would not count its requests, and could not remove the setting as the controller.
-Status check_budget_level(const ValidationContext& context, const Settings& settings) {
-  if (context.level >= FeatureLevel(4) || !has_latency_budget(settings)) return {};
-  return fail(Errc::unsupported,
-              std::string(kLatencyBudgetKey) +
-                  " needs feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize");
-}
-
-Status check_topic_budget(const ValidationContext& context, const Catalog& master,
-                          const TopicOverrides& before, const TopicOverrides& after) {
+Status check_topic_budget(const Catalog& master, const TopicOverrides& before, const TopicOverrides& after) {
   if (has_latency_budget(before) || !has_latency_budget(after)) return {};
   const auto others = std::ranges::count_if(
       master.topics(), [](const auto& named) { return has_latency_budget(named.second.overrides); });
-  if (std::cmp_less(others, kTopicBudgetsMax)) return check_budget_level(context, after);
+  if (std::cmp_less(others, kTopicBudgetsMax)) return {};
   return fail(Errc::too_large, "at most " + std::to_string(kTopicBudgetsMax) + " topics can have " +
                                    std::string(kLatencyBudgetKey) +
                                    "; remove it from a topic that esctl cluster status lists, or set it for "
                                    "the nodes with esctl config set");
-}
-
-// Rejects compression.type below feature level 2, because an older node would not recompress batches.
-Status check_level(const ValidationContext& context, const TopicOverrides& overrides) {
-  if (context.level >= FeatureLevel(2) || !resolve({}, overrides).codec) return {};
-  return fail(Errc::unsupported,
-              "a compression.type other than producer needs feature level 2: upgrade all nodes, then run "
-              "esctl cluster upgrade --finalize");
 }
 
 std::unexpected<Rejected> no_such_topic(wire::ErrorCode code = wire::ErrorCode::unknown_topic_or_partition) {
@@ -184,11 +158,9 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
     return rejected(wire::ErrorCode::policy_violation, std::move(over));
   std::vector<ConfigChange> settings;
   for (const auto& [key, value] : admin_request.settings) settings.push_back({.key = key, .value = value});
-  auto overrides = change_overrides(defaults_now(context), {}, settings, false);
+  auto overrides = change_overrides(context.options.topic_defaults, {}, settings, false);
   if (!overrides) return rejected(wire::ErrorCode::invalid_config, std::move(overrides.error().message));
-  if (const Status status = check_level(context, *overrides); !status)
-    return rejected(wire::ErrorCode::invalid_config, status.error().message);
-  if (const Status status = check_topic_budget(context, master, {}, *overrides); !status)
+  if (const Status status = check_topic_budget(master, {}, *overrides); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
   adopt_new_defaults(*overrides);
   Topic topic{
@@ -296,11 +268,9 @@ Validated Validator::operator()(const ConfigureTopic& admin_request) const {
   const auto factor = take_own_factor(wanted, own_factor(topic->overrides));
   if (!factor) return rejected(wire::ErrorCode::invalid_config, factor.error().message);
   auto changed =
-      change_overrides(defaults_now(context), topic->overrides, wanted.changes, wanted.replaces_all);
+      change_overrides(context.options.topic_defaults, topic->overrides, wanted.changes, wanted.replaces_all);
   if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
-  if (const Status status = check_level(context, *changed); !status)
-    return rejected(wire::ErrorCode::invalid_config, status.error().message);
-  if (const Status status = check_topic_budget(context, master, topic->overrides, *changed); !status)
+  if (const Status status = check_topic_budget(master, topic->overrides, *changed); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
   const TopicSettings before = resolve(context.options.topic_defaults, topic->overrides);
   const TopicSettings after = resolve(context.options.topic_defaults, *changed);
@@ -322,11 +292,8 @@ Validated Validator::operator()(const ConfigureTopic& admin_request) const {
 // Returns an error message if this change of an authorization setting is invalid, or else an empty string.
 std::string access_problem(const ValidationContext& context, const Catalog& master,
                            const SettingsOwner& owner, std::string_view key, const std::string* wanted) {
-  const std::string name(standard_setting_name(key));
-  if (!owner.name.empty()) return name + std::string(kClusterWide);
-  if (context.level < FeatureLevel(3)) {
-    return name + " needs feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize";
-  }
+  if (!owner.name.empty())
+    return std::string(migration::standard_setting_name(key)) + std::string(kClusterWide);
   const NodeOptions& options = context.options;
   const auto may_authenticate = [&options](const auto& named) {
     const User& user = named.second;
@@ -344,11 +311,8 @@ std::string access_problem(const ValidationContext& context, const Catalog& mast
 std::string planner_problem(const ValidationContext& context, const Catalog& master,
                             const SettingsOwner& owner, const Settings& after, bool may_reduce) {
   for (const std::string_view key : {kReplicationFactorKey, kBalanceKey, kBalanceDelayKey}) {
-    if (find_setting(after, key) == nullptr) continue;
-    if (!owner.name.empty()) return std::string(key) + std::string(kClusterWide);
-    if (context.level < kLevelOfPlacements)
-      return std::string(key) +
-             " needs feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize";
+    if (find_setting(after, key) != nullptr && !owner.name.empty())
+      return std::string(key) + std::string(kClusterWide);
   }
   const std::size_t factor = replication_factor(after);
   if (factor == 0 && owner == settings_of_all_nodes() && !master.draining().empty())
@@ -379,13 +343,6 @@ Validated Validator::operator()(const ConfigureOwner& admin_request) const {
       of_group ? change_group_settings(context.consumer_times, before, wanted.changes, wanted.replaces_all)
                : change_node_settings(context.file_options, before, wanted.changes, wanted.replaces_all);
   if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
-  if (const Status status = check_budget_level(context, *changed); !status)
-    return rejected(wire::ErrorCode::invalid_config, status.error().message);
-  if (find_setting(*changed, wire::kMutedSetting) != nullptr && context.level < FeatureLevel(4)) {
-    return rejected(wire::ErrorCode::invalid_config,
-                    "muting a consumer group needs feature level 4: upgrade all nodes, then run esctl "
-                    "cluster upgrade --finalize");
-  }
   for (const std::string_view key : {kAuthorizationKey, kCutOffKey}) {
     const std::string* const now = find_setting(*changed, key);
     const std::string* const then = find_setting(before, key);
@@ -410,11 +367,6 @@ Validated Validator::operator()(const ChooseLeader& admin_request) const {
     return rejected(wire::ErrorCode::reassignment_in_progress,
                     "the partition's Raft group is being moved; wait until the move has ended");
   }
-  if (context.level < FeatureLevel(2)) {
-    return rejected(wire::ErrorCode::policy_violation,
-                    "setting a preferred leader needs feature level 2: upgrade all nodes, then run esctl "
-                    "cluster upgrade --finalize");
-  }
   return command::SetLeaderPreference{std::move(wanted)};
 }
 
@@ -429,11 +381,6 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
   if (wanted < now.groups) {
     return reject("the number of Raft groups cannot be reduced (now " + std::to_string(now.groups) +
                   "), because Raft groups cannot be merged");
-  }
-  if (context.level < FeatureLevel(2)) {
-    return reject(
-        "adding Raft groups needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "
-        "--finalize");
   }
   if (wanted > kRaisedRaftGroupsMax) {
     return reject("a cluster can have " + std::to_string(kRaisedRaftGroupsMax) +
@@ -450,8 +397,6 @@ Validated Validator::operator()(const RaiseRaftGroupCount& admin_request) const 
 }
 
 Validated Validator::operator()(const MoveReplicas& admin_request) const {
-  if (context.level < kLevelOfPlacements)
-    return rejected(wire::ErrorCode::policy_violation, std::string(kMovesNeedLevel));
   if (std::ranges::count(context.groups_in_use, admin_request.group) == 0) return no_such_raft_group();
   // A placement ends the bootstrap of its Raft group, so an initial Raft group must have started to move.
   if (admin_request.group.value() < context.options.first_groups() &&
@@ -468,8 +413,6 @@ Validated Validator::operator()(const MoveReplicas& admin_request) const {
 }
 
 Validated Validator::operator()(const SplitRaftGroup& admin_request) const {
-  if (context.level < kLevelOfPlacements)
-    return rejected(wire::ErrorCode::policy_violation, std::string(kSplitsNeedLevel));
   if (const Split* const split = master.split();
       split != nullptr && context.options.catalog_bug != InjectedBug::splits_overlap) {
     if (split->parent == admin_request.parent && split->child == admin_request.child) return {};  // a retry
@@ -531,9 +474,6 @@ Validated Validator::operator()(const ChangeUser& admin_request) const {
   if (user.groups.size() > auth::kGroupsOfUserMax)
     return rejected(wire::ErrorCode::policy_violation, std::string(kTooManyGroups));
   if (found != nullptr && user == before) return {};
-  // If the request changes user groups, the node that received it has already seen feature level 4.
-  if (context.level < kLevelOfCredentialOrigins && !admin_request.changes_groups())
-    return command::SetUser{std::move(user)};
   user.origin = origin_after(before, admin_request);
   return command::SetUserOfLevel4{std::move(user)};
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <tuple>
 
 #include "esc/base/fields.h"
 #include "esc/catalog/node_settings.h"
@@ -11,37 +12,36 @@ namespace {
 
 constexpr std::size_t kMessageBytesMax = 512;  // limit for AdminOutcome::message
 
+// The kinds that are encoded as an AdminRequestRecord. kOwnLayouts has the others.
 enum class AdminRequestKind : std::uint8_t {
   create_topic = 0,
   delete_topic = 1,
   add_partitions = 2,
   configure_topic = 3,
-  // Since feature level 2.
   configure_nodes = 4,
   configure_group = 5,
   choose_leader = 6,
   raise_group_count = 7,
-  // Since feature level 3. Each of these kinds is encoded as the fields of its own struct.
-  change_user = 8,
-  remove_user = 9,
-  change_acls = 10,
-  change_quota = 11,
-  // Since feature level 4.
-  end_session = 12,
-  change_user_and_groups = 13,
-  move_replicas = 14,
-  split_raft_group = 15,
-  change_mirror = 16,
-  copy_topic = 17,
-  copy_access = 18
 };
 
-struct ChangeUserAndGroups {
-  catalog::ChangeUser admin_request;
+struct ChangeUserAndGroups : catalog::ChangeUser {
   static void describe(auto& fields, auto& self) {
-    fields(self.admin_request, self.admin_request.groups_removed, self.admin_request.groups_added);
+    ChangeUser::describe(fields, self);
+    fields(self.groups_removed, self.groups_added);
   }
 };
+
+// An admin request that is encoded as its kind and the fields of its own struct.
+template <class AdminRequest>
+struct OwnLayout {
+  std::uint8_t kind;
+};
+constexpr std::tuple kOwnLayouts{OwnLayout<catalog::ChangeUser>{8},    OwnLayout<catalog::RemoveUser>{9},
+                                 OwnLayout<catalog::ChangeAcls>{10},   OwnLayout<catalog::ChangeQuota>{11},
+                                 OwnLayout<catalog::EndSession>{12},   OwnLayout<ChangeUserAndGroups>{13},
+                                 OwnLayout<catalog::MoveReplicas>{14}, OwnLayout<catalog::SplitRaftGroup>{15},
+                                 OwnLayout<catalog::ChangeMirror>{16}, OwnLayout<catalog::CopyTopic>{17},
+                                 OwnLayout<catalog::CopyAccess>{18}};
 
 // The wire layout that kinds 0 to 7 share. The meaning of the fields depends on the kind.
 struct AdminRequestRecord {
@@ -109,63 +109,14 @@ AdminRequestRecord record_of(const catalog::RaiseRaftGroupCount& admin_request) 
 
 template <class AdminRequest>
 void write(ByteWriter& writer, const AdminRequest& admin_request) {
-  const AdminRequestRecord record = record_of(admin_request);
-  write_fields(writer, record.kind);
-  write_fields(writer, record);
-}
-
-void write(ByteWriter& writer, const catalog::ChangeUser& admin_request) {
-  if (admin_request.changes_groups()) {
-    write_fields(writer, AdminRequestKind::change_user_and_groups);
-    return write_fields(writer, ChangeUserAndGroups{admin_request});
+  if constexpr (requires { record_of(admin_request); }) {
+    const AdminRequestRecord record = record_of(admin_request);
+    write_fields(writer, record.kind);
+    write_fields(writer, record);
+  } else {
+    writer.number(std::get<OwnLayout<AdminRequest>>(kOwnLayouts).kind);
+    write_fields(writer, admin_request);
   }
-  write_fields(writer, AdminRequestKind::change_user);
-  write_fields(writer, admin_request);
-}
-
-void write(ByteWriter& writer, const catalog::RemoveUser& admin_request) {
-  write_fields(writer, AdminRequestKind::remove_user);
-  write_fields(writer, admin_request);
-}
-
-void write(ByteWriter& writer, const catalog::ChangeAcls& admin_request) {
-  write_fields(writer, AdminRequestKind::change_acls);
-  write_fields(writer, admin_request);
-}
-
-void write(ByteWriter& writer, const catalog::ChangeQuota& admin_request) {
-  write_fields(writer, AdminRequestKind::change_quota);
-  write_fields(writer, admin_request);
-}
-
-void write(ByteWriter& writer, const catalog::EndSession& admin_request) {
-  write_fields(writer, AdminRequestKind::end_session);
-  write_fields(writer, admin_request);
-}
-
-void write(ByteWriter& writer, const catalog::MoveReplicas& admin_request) {
-  write_fields(writer, AdminRequestKind::move_replicas);
-  write_fields(writer, admin_request);
-}
-
-void write(ByteWriter& writer, const catalog::SplitRaftGroup& admin_request) {
-  write_fields(writer, AdminRequestKind::split_raft_group);
-  write_fields(writer, admin_request);
-}
-
-void write(ByteWriter& writer, const catalog::ChangeMirror& admin_request) {
-  write_fields(writer, AdminRequestKind::change_mirror);
-  write_fields(writer, admin_request);
-}
-
-void write(ByteWriter& writer, const catalog::CopyTopic& admin_request) {
-  write_fields(writer, AdminRequestKind::copy_topic);
-  write_fields(writer, admin_request);
-}
-
-void write(ByteWriter& writer, const catalog::CopyAccess& admin_request) {
-  write_fields(writer, AdminRequestKind::copy_access);
-  write_fields(writer, admin_request);
 }
 
 std::vector<NodeId> nodes_of(const catalog::TopicOverrides& settings) {
@@ -203,17 +154,6 @@ std::optional<catalog::CatalogRequest::Asked> admin_request_of(AdminRequestRecor
                                    .nodes = nodes_of(record.settings)};
     case AdminRequestKind::raise_group_count:
       return catalog::RaiseRaftGroupCount{.groups = record.partitions};
-    case AdminRequestKind::change_user:
-    case AdminRequestKind::change_user_and_groups:
-    case AdminRequestKind::remove_user:
-    case AdminRequestKind::change_acls:
-    case AdminRequestKind::change_quota:
-    case AdminRequestKind::move_replicas:
-    case AdminRequestKind::split_raft_group:
-    case AdminRequestKind::change_mirror:
-    case AdminRequestKind::copy_topic:
-    case AdminRequestKind::copy_access:
-    case AdminRequestKind::end_session: break;  // see decode_admin_request()
   }
   return std::nullopt;  // a kind from a later release
 }
@@ -222,36 +162,24 @@ bool is_known(const catalog::ConfigChange& change) {
   return change.operation <= catalog::ConfigChange::Operation::subtract;
 }
 
-template <class AdminRequest>
-std::optional<catalog::CatalogRequest> read_own_layout(ByteReader& reader) {
-  auto admin_request = read_fields<AdminRequest>(reader);
-  if (reader.failed()) return std::nullopt;
-  return catalog::CatalogRequest{.asked = std::move(admin_request)};
-}
-
 }  // namespace
 
 void encode(const catalog::CatalogRequest::Asked& asked, ByteWriter& writer) {
+  if (const auto* const user = std::get_if<catalog::ChangeUser>(&asked); user && user->changes_groups())
+    return write(writer, ChangeUserAndGroups{*user});
   std::visit([&writer](const auto& admin_request) { write(writer, admin_request); }, asked);
 }
 
 std::optional<catalog::CatalogRequest> decode_admin_request(ByteReader& reader) {
   const auto kind = read_fields<AdminRequestKind>(reader);
-  if (kind == AdminRequestKind::change_user) return read_own_layout<catalog::ChangeUser>(reader);
-  if (kind == AdminRequestKind::remove_user) return read_own_layout<catalog::RemoveUser>(reader);
-  if (kind == AdminRequestKind::change_acls) return read_own_layout<catalog::ChangeAcls>(reader);
-  if (kind == AdminRequestKind::change_quota) return read_own_layout<catalog::ChangeQuota>(reader);
-  if (kind == AdminRequestKind::end_session) return read_own_layout<catalog::EndSession>(reader);
-  if (kind == AdminRequestKind::move_replicas) return read_own_layout<catalog::MoveReplicas>(reader);
-  if (kind == AdminRequestKind::split_raft_group) return read_own_layout<catalog::SplitRaftGroup>(reader);
-  if (kind == AdminRequestKind::change_mirror) return read_own_layout<catalog::ChangeMirror>(reader);
-  if (kind == AdminRequestKind::copy_topic) return read_own_layout<catalog::CopyTopic>(reader);
-  if (kind == AdminRequestKind::copy_access) return read_own_layout<catalog::CopyAccess>(reader);
-  if (kind == AdminRequestKind::change_user_and_groups) {
-    auto read = read_fields<ChangeUserAndGroups>(reader);
-    if (reader.failed()) return std::nullopt;
-    return catalog::CatalogRequest{.asked = std::move(read.admin_request)};
-  }
+  std::optional<catalog::CatalogRequest> own;
+  const auto read_own = [&]<class AdminRequest>(OwnLayout<AdminRequest> layout) {
+    if (layout.kind == std::to_underlying(kind))
+      own = catalog::CatalogRequest{.asked = read_fields<AdminRequest>(reader)};
+  };
+  std::apply([&](auto... layouts) { (read_own(layouts), ...); }, kOwnLayouts);
+  if (reader.failed()) return std::nullopt;
+  if (own) return own;
   auto record = read_fields<AdminRequestRecord>(reader);
   record.kind = kind;
   if (reader.failed() || !std::ranges::all_of(record.changes, is_known)) return std::nullopt;

@@ -7,7 +7,6 @@
 #include "esc/catalog/node_settings.h"
 #include "esc/catalog/placement.h"
 #include "esc/catalog/validation.h"
-#include "esc/controller/admin_codec.h"
 #include "esc/replica/forced_reconfiguration.h"
 
 namespace esc::controller {
@@ -291,8 +290,6 @@ void AdminQueue::validate(AdminBatch& batch) {
   }
 }
 
-// Returns true if all outcomes are final. Rejections and no-op changes commit nothing, and a deposed leader
-// could base them on a stale catalog. They are final only after a majority confirms the leadership.
 bool AdminQueue::stands(AdminBatch& batch) {
   if (batch.committed == batch.admin_requests.size()) return true;
   batch.asking = true;
@@ -362,7 +359,7 @@ bool AdminQueue::known_everywhere(AdminBatch& batch, Nanos now) {
   if (batch.known_since == 0) batch.known_since = now;
   return std::ranges::all_of(catalog::listed_nodes(master_, host_.options), [&](const NodeRecord& node) {
     const NodeId id = node.node;
-    return id == host_.options.node || !host_.linked(id) || host_.level_max(id) < kLevelOfCatalogProgress ||
+    return id == host_.options.node || !host_.linked(id) ||
            catalog_progress_.has(id, batch.last_index, batch.known_since, now);
   });
 }

@@ -77,7 +77,7 @@ class AdminQueue {
   [[nodiscard]] bool hand_over(AdminBatch& batch, Nanos now);
   void reject_rest(AdminBatch& batch);
   // Returns true when the reply need not wait any longer for other nodes to apply the change. The wait has a
-  // timeout. The reply does not wait for disconnected nodes, or for nodes below kLevelOfCatalogProgress.
+  // timeout. The reply does not wait for disconnected nodes.
   [[nodiscard]] bool known_everywhere(AdminBatch& batch, Nanos now);
   void note_delays(AdminBatch& batch, std::size_t admin_requests, Nanos now) const;
   [[nodiscard]] bool is_confirmed(AdminBatch& batch) const;

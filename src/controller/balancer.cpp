@@ -17,7 +17,7 @@ void Balancer::do_work(Nanos now, bool sized) {
   }
   if (planned_at_ != master_.applied()) next_plan_ = std::min(next_plan_, now + kBusyInterval);
   if (now < next_plan_ || !queue_.between_batches() || host_.shutting_down()) return;
-  catalog::Plan plan = make_plan(now);
+  catalog::Plan plan = planner_.plan({master_, host_.options, host_.reports(), now, host_.time()});
   for (const std::string& obstacle : plan.obstacles) {
     // A pass that finds a step does not look for all obstacles, so they would be logged repeatedly.
     if (!plan.step && !plan_.obstacles.contains(obstacle))
@@ -29,14 +29,6 @@ void Balancer::do_work(Nanos now, bool sized) {
   planned_at_ = master_.applied();
   next_plan_ = now + (plan_.activity.empty() && !delays_topics(now) ? kIdleInterval : kBusyInterval);
   if (plan_.step && (sized || std::holds_alternative<catalog::ConfigureOwner>(*plan_.step))) submit();
-}
-
-catalog::Plan Balancer::make_plan(Nanos now) {
-  if (group_.level() >= kLevelOfPlacements)
-    return planner_.plan({master_, host_.options, host_.reports(), now, host_.time()});
-  if (host_.file_options.replication_factor == 0) return {};
-  return {.obstacles = {"the replication factor needs feature level 4: upgrade all nodes, then run esctl "
-                        "cluster upgrade --finalize"}};
 }
 
 void Balancer::submit() {

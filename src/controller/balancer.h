@@ -25,7 +25,6 @@ class Balancer {
   [[nodiscard]] BalanceStatus status() const;
 
  private:
-  [[nodiscard]] catalog::Plan make_plan(Nanos now);
   void submit();
 
   const Host& host_;

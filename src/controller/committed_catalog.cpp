@@ -6,7 +6,7 @@ namespace esc::controller {
 
 void CommittedCatalog::begin_saving(StateRecords& out, bool everything) {
   if (std::exchange(saved_, state().applied()) == state().applied() && !everything) return;
-  out.put(table(), {}, [this](std::vector<std::byte>& bytes) { save(bytes); });
+  out.put(table(), {}, [this](std::vector<std::byte>& bytes) { state().save(bytes); });
 }
 
 }  // namespace esc::controller

@@ -68,11 +68,6 @@ void Controller::serve(const peer::RpcCaller& caller, ByteView payload) {
     case peer::kServiceAdmin:
       if (AdminBatch* const batch = parts.forwarded.accept(caller, payload)) submit(*batch);
       return;
-    case peer::kServiceCreateTopics:
-      if (!parts.host.options.auto_create_topics || !leading()) return;
-      if (AdminBatch* const batch = parts.forwarded.accept_topics(payload, parts.committed.state()))
-        submit(*batch);
-      return;
     case peer::kServiceLevels: return parts.upgrade.on_heard(payload);
     case peer::kServiceCatalogKnown: return parts.queue.known_at(from, Index(caller.service.tag));
     case peer::kServiceHome: return parts.nodes.on_address_report(from, payload);

@@ -3,11 +3,6 @@
 #include "esc/controller/admin_codec.h"
 
 namespace esc::controller {
-namespace {
-
-constexpr std::uint32_t kRequestedTopicsMax = 256;
-
-}  // namespace
 
 AdminBatch* ForwardedBatches::accept(const peer::RpcCaller& caller, ByteView payload) {
   if (batches_.size() == kBatchesMax) return nullptr;
@@ -27,23 +22,6 @@ AdminBatch* ForwardedBatches::accept(const peer::RpcCaller& caller, ByteView pay
     respond(caller, *batch);
     batches_.erase(batch);
   };
-  return &*batch;
-}
-
-AdminBatch* ForwardedBatches::accept_topics(ByteView payload, const catalog::Catalog& master) {
-  if (creations_.size() == kBatchesMax) return nullptr;
-  ByteReader reader(payload);
-  const std::uint32_t count = reader.count(sizeof(std::uint32_t));
-  std::vector<catalog::CatalogRequest> admin_requests;
-  for (std::uint32_t i = 0; i < count && i < kRequestedTopicsMax; ++i) {
-    std::string name = reader.text();
-    if (master.find(std::string_view(name)) == nullptr)
-      admin_requests.emplace_back(catalog::CreateTopic{.topic = std::move(name)});
-  }
-  if (!reader.at_end() || admin_requests.empty()) return nullptr;
-  const auto batch = creations_.emplace(creations_.end());
-  batch->admin_requests = std::move(admin_requests);
-  batch->on_complete = [this, batch] { creations_.erase(batch); };
   return &*batch;
 }
 

@@ -1,6 +1,6 @@
 // Decodes the admin requests that other nodes send to the leader, and owns them until they complete.
 //
-// Threading: the core of Raft group 0. Memory: at most kBatchesMax batches of each message kind.
+// Threading: the core of Raft group 0. Memory: at most kBatchesMax batches.
 #pragma once
 
 #include <list>
@@ -21,16 +21,12 @@ class ForwardedBatches {
   // Decodes kServiceAdmin. When the batch completes, its outcomes go to the caller. Returns null if the
   // message is malformed or too many batches are pending.
   [[nodiscard]] AdminBatch* accept(const peer::RpcCaller& caller, ByteView payload);
-  // Decodes kServiceCreateTopics, with which release 0.1.0 requests automatic topic creation. That message
-  // has no response. Also returns null if all the topics exist.
-  [[nodiscard]] AdminBatch* accept_topics(ByteView payload, const catalog::Catalog& master);
 
  private:
   void respond(const peer::RpcCaller& caller, const AdminBatch& batch);
 
   peer::Rpc& rpc_;
   std::list<AdminBatch> batches_;
-  std::list<AdminBatch> creations_;
 };
 
 }  // namespace esc::controller

@@ -11,7 +11,6 @@
 namespace esc::controller {
 namespace {
 
-constexpr FeatureLevel kLevelOfSizing{4};
 constexpr peer::RpcMethod kCountCores{
     .kind = peer::kServiceCoresRequest, .timeout = kSecond, .resend_after = 100 * kMillisecond};
 
@@ -20,7 +19,7 @@ constexpr peer::RpcMethod kCountCores{
 bool InitialSizing::advance(Nanos now) {
   // An operator who has moved a Raft group has taken over, and some nodes may have no controller to ask.
   if (!master_.never_had_topics() || !master_.placements().empty() || own_cores() == 0) return true;
-  if (!group_.leading() || group_.level() < kLevelOfSizing) return true;
+  if (!group_.leading()) return true;
   // An added Raft group starts on all nodes.
   if (catalog::listed_nodes(master_, host_.options).size() > catalog::kReplicasMax) return true;
   if (attempt_.term != group_.term()) {

@@ -23,12 +23,10 @@ void move(NodeRecord& record, const NodeRecord& home) {
 }
 
 // Returns the reason why the node cannot use its new addresses, or an empty string if it can.
-std::string reject_address(const NodeRecord& moved, const std::vector<NodeRecord>& nodes, FeatureLevel level,
+std::string reject_address(const NodeRecord& moved, const std::vector<NodeRecord>& nodes,
                            const std::function<bool(NodeId)>& here) {
   if (!usable_address(moved.host, moved.port) || !usable_address(moved.peer_host, moved.peer_port))
     return "the node's configuration file has an address that cannot be connected to";
-  if (level < kLevelWithNames && !numeric_address(moved.peer_host))
-    return "the peer address must be an IP address until you run esctl cluster upgrade --finalize";
   for (const NodeRecord& other : nodes) {
     // Skip disconnected nodes, because their addresses may have changed too.
     if (other.node == moved.node || !here(other.node)) continue;
@@ -43,10 +41,6 @@ std::string reject_address(const NodeRecord& moved, const std::vector<NodeRecord
 }
 
 }  // namespace
-
-bool numeric_address(const std::string& host) {
-  return host.find(':') != std::string::npos || host.find_first_not_of("0123456789.") == std::string::npos;
-}
 
 bool usable_address(const std::string& host, std::uint16_t port) {
   return !host.empty() && host.size() <= kHostBytesMax && port != 0 && host != "0.0.0.0" && host != "::";
@@ -66,7 +60,7 @@ void NodeAddresses::on_report(NodeId from, ByteView payload) {
   reported_.push_back(std::move(said.nodes[0]));
 }
 
-std::vector<NodeAddresses::Rejected> NodeAddresses::settle(NodeList& nodes, FeatureLevel level,
+std::vector<NodeAddresses::Rejected> NodeAddresses::settle(NodeList& nodes,
                                                            const std::function<bool(NodeId)>& here) const {
   const std::vector<NodeRecord> before = nodes.nodes;
   for (NodeRecord& record : nodes.nodes) {
@@ -81,7 +75,7 @@ std::vector<NodeAddresses::Rejected> NodeAddresses::settle(NodeList& nodes, Feat
     all_fit = true;
     for (std::size_t i = 0; i < before.size(); ++i) {
       if (nodes.nodes[i].has_addresses_of(before[i])) continue;
-      std::string why = reject_address(nodes.nodes[i], nodes.nodes, level, here);
+      std::string why = reject_address(nodes.nodes[i], nodes.nodes, here);
       if (why.empty()) continue;
       rejected.push_back({before[i].node, std::move(why)});
       move(nodes.nodes[i], before[i]);

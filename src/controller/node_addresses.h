@@ -16,16 +16,12 @@
 #include <vector>
 
 #include "esc/base/bytes.h"
-#include "esc/base/feature_level.h"
 #include "esc/base/node_record.h"
 
 namespace esc::controller {
 
 // Returns true if the address has a port and a host that is not a wildcard. Does not test reachability.
 [[nodiscard]] bool usable_address(const std::string& host, std::uint16_t port);
-[[nodiscard]] bool numeric_address(const std::string& host);
-// Host names in peer addresses need this feature level, because release 0.1.0 does not resolve them.
-inline constexpr FeatureLevel kLevelWithNames{2};
 
 class NodeAddresses {
  public:
@@ -40,8 +36,7 @@ class NodeAddresses {
   // Writes the reported addresses and racks into `nodes` and returns the rejected changes. The callback
   // `here` must return true if the given node is running and connected. Only the reports of such nodes are
   // applied.
-  [[nodiscard]] std::vector<Rejected> settle(NodeList& nodes, FeatureLevel level,
-                                             const std::function<bool(NodeId)>& here) const;
+  [[nodiscard]] std::vector<Rejected> settle(NodeList& nodes, const std::function<bool(NodeId)>& here) const;
 
  private:
   [[nodiscard]] const NodeRecord* find(NodeId node) const;

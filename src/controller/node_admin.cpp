@@ -5,7 +5,6 @@
 #include "esc/catalog/placement.h"
 #include "esc/catalog/planner.h"
 #include "esc/catalog/replication_factor.h"
-#include "esc/peer/node_links.h"
 #include "esc/raft/core.h"
 
 namespace esc::controller {
@@ -137,12 +136,6 @@ catalog::CatalogCommand NodeAdmin::request_add(NodeChangeRequest& admin_request,
   }
   std::string problem = reject_add(nodes, admin_request.record);
   if (problem.empty()) problem = catalog::addition_problem(master, host_.options);
-  if (problem.empty() && group_.level() < kLevelWithNames &&
-      !numeric_address(admin_request.record.peer_host)) {
-    problem =
-        "the peer address must be an IP address until you run esctl cluster upgrade --finalize, because "
-        "earlier releases do not resolve host names";
-  }
   if (!problem.empty()) {
     admin_request.code = wire::ErrorCode::invalid_request;
     admin_request.message = std::move(problem);
@@ -251,7 +244,7 @@ void NodeAdmin::propose_address_changes(Nanos now, const catalog::Catalog& maste
   const NodeList before = catalog::nodes_of(master, host_.options);
   NodeList nodes = before;
   const auto rejected = node_addresses_.settle(
-      nodes, group_.level(), [&](NodeId node) { return node == host_.options.node || host_.linked(node); });
+      nodes, [&](NodeId node) { return node == host_.options.node || host_.linked(node); });
   for (const NodeAddresses::Rejected& each : rejected)
     host_.log.log_limited(
         rejection_limiter_, obs::LogLevel::error, "address_refused",
@@ -315,8 +308,8 @@ void NodeAdmin::finish_removal(Nanos now, const catalog::Catalog& master) {
 }
 
 // Checks whether all Raft groups have committed the node's removal. The reports of the leaders decide,
-// because a local replica can be outdated. That replica decides only if no report can be expected: at an
-// earlier feature level, or for a Raft group that may never have started.
+// because a local replica can be outdated. That replica decides only if no report can be expected, which
+// is the case for a Raft group that may never have started.
 void NodeAdmin::check_leaving(const catalog::Catalog& master, NodeId node) {
   const catalog::ClusterReports reports = host_.reports();
   const auto omits = [&](RaftGroupId id) {
@@ -328,7 +321,7 @@ void NodeAdmin::check_leaving(const catalog::Catalog& master, NodeId node) {
   std::vector<RaftGroupId> unreported;
   for (RaftGroupId id(0); id.value() < host_.options.groups; ++id) {
     if (omits(id)) continue;
-    if (group_.level() >= peer::kLevelOfNodeLinks && host_.had_leader(id)) return;
+    if (host_.had_leader(id)) return;
     unreported.push_back(id);
   }
   checking_ = true;

@@ -8,10 +8,6 @@
 namespace esc::coord {
 namespace {
 
-void put_kind(ByteWriter& writer, CommandKind kind) {
-  writer.number(static_cast<std::uint8_t>(kind));
-}
-
 void put_offsets(ByteWriter& writer, std::string_view group, const std::vector<OffsetToCommit>& offsets) {
   writer.text(group);
   writer.number(static_cast<std::uint32_t>(offsets.size()));
@@ -26,32 +22,10 @@ void put_offsets(ByteWriter& writer, std::string_view group, const std::vector<O
   }
 }
 
-}  // namespace
-
-void put_member(ByteWriter& writer, const Member& member) {
-  writer.text(member.id);
-  writer.number(static_cast<std::uint8_t>(member.instance.has_value()));
-  if (member.instance) writer.text(*member.instance);
-  writer.text(member.client_id);
-  writer.text(member.client_host);
-  writer.number(member.session_timeout_ms);
-  writer.number(member.rebalance_timeout_ms);
-  writer.number(static_cast<std::uint32_t>(member.protocols.size()));
-  for (const Protocol& protocol : member.protocols) {
-    writer.text(protocol.name);
-    writer.blob(protocol.metadata);
-  }
-  writer.blob(member.assignment);
-}
-
-namespace {
-
 std::vector<std::byte> get_blob(ByteReader& reader) {
   const ByteView bytes = reader.blob();
   return {bytes.begin(), bytes.end()};
 }
-
-}  // namespace
 
 Member get_member(ByteReader& reader) {
   Member member;
@@ -70,15 +44,6 @@ Member get_member(ByteReader& reader) {
   }
   member.assignment = get_blob(reader);
   return member;
-}
-
-namespace {
-
-std::vector<std::string> get_texts(ByteReader& reader) {
-  std::vector<std::string> texts;
-  const std::uint32_t count = reader.count(4);
-  for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) texts.push_back(reader.text());
-  return texts;
 }
 
 // Writes one bitmap per topic, which keeps any subset of a large topic compact.
@@ -104,7 +69,7 @@ Partitions get_partitions(ByteReader& reader) {
   Partitions partitions;
   const std::uint32_t topics = reader.count(20);
   for (std::uint32_t i = 0; i < topics && !reader.failed(); ++i) {
-    const wire::Uuid topic = get_uuid(reader);
+    const wire::Uuid topic{read_fields<decltype(wire::Uuid::bytes)>(reader)};
     const ByteView bits = reader.blob();
     for (std::size_t index = 0; index < bits.size() * 8; ++index) {
       if ((bits[index / 8] >> index % 8 & std::byte{1}) != std::byte{0})
@@ -115,27 +80,11 @@ Partitions get_partitions(ByteReader& reader) {
   return partitions;
 }
 
-}  // namespace
-
-void put_consumer(ByteWriter& writer, const ConsumerMember& member) {
-  put_member(writer, member);
-  writer.number(static_cast<std::uint8_t>(member.rack.has_value()));
-  if (member.rack) writer.text(*member.rack);
-  writer.number(static_cast<std::uint32_t>(member.topics.size()));
-  for (const std::string& topic : member.topics) writer.text(topic);
-  writer.text(member.pattern);
-  writer.text(member.assignor);
-  writer.number(member.epoch);
-  writer.number(member.previous_epoch);
-  put_partitions(writer, member.assigned);
-  put_partitions(writer, member.revoking);
-}
-
 ConsumerMember get_consumer(ByteReader& reader) {
   ConsumerMember member;
   static_cast<Member&>(member) = get_member(reader);
   if (reader.number<std::uint8_t>() != 0) member.rack = reader.text();
-  member.topics = get_texts(reader);
+  member.topics = read_fields<std::vector<std::string>>(reader);
   member.pattern = reader.text();
   member.assignor = reader.text();
   member.epoch = reader.number<std::int32_t>();
@@ -145,25 +94,56 @@ ConsumerMember get_consumer(ByteReader& reader) {
   return member;
 }
 
-void put_mark(ByteWriter& writer, const CopyMark& mark) {
-  writer.number(mark.mirror);
-  writer.number(mark.round);
+}  // namespace
+
+void put_member(ByteWriter& writer, const Member& member) {
+  writer.text(member.id);
+  writer.number(static_cast<std::uint8_t>(member.instance.has_value()));
+  if (member.instance) writer.text(*member.instance);
+  writer.text(member.client_id);
+  writer.text(member.client_host);
+  writer.number(member.session_timeout_ms);
+  writer.number(member.rebalance_timeout_ms);
+  writer.number(static_cast<std::uint32_t>(member.protocols.size()));
+  for (const Protocol& protocol : member.protocols) {
+    writer.text(protocol.name);
+    writer.blob(protocol.metadata);
+  }
+  writer.blob(member.assignment);
 }
 
-CopyMark get_mark(ByteReader& reader) {
-  return {.mirror = reader.number<std::uint64_t>(), .round = reader.number<std::uint64_t>()};
+void put_consumer(ByteWriter& writer, const ConsumerMember& member) {
+  put_member(writer, member);
+  writer.number(static_cast<std::uint8_t>(member.rack.has_value()));
+  if (member.rack) writer.text(*member.rack);
+  write_fields(writer, member.topics);
+  writer.text(member.pattern);
+  writer.text(member.assignor);
+  writer.number(member.epoch);
+  writer.number(member.previous_epoch);
+  put_partitions(writer, member.assigned);
+  put_partitions(writer, member.revoking);
 }
 
-wire::Uuid get_uuid(ByteReader& reader) {
-  wire::Uuid id;
-  const ByteView bytes = reader.bytes(id.bytes.size());
-  std::copy(bytes.begin(), bytes.end(), id.bytes.begin());
-  return id;
+void get_members(ByteReader& reader, StoredGroup& group) {
+  for (std::uint32_t left = reader.count(1); left > 0 && !reader.failed(); --left) {
+    Member member = get_member(reader);
+    std::string id = member.id;
+    group.members.insert_or_assign(std::move(id), std::move(member));
+  }
+}
+
+void get_consumers(ByteReader& reader, StoredGroup& group) {
+  for (std::uint32_t left = reader.count(1); left > 0 && !reader.failed(); --left) {
+    ConsumerMember member = get_consumer(reader);
+    std::string id = member.id;
+    group.consumers.insert_or_assign(std::move(id), std::move(member));
+  }
 }
 
 void encode_members(const Generation& generation, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  put_kind(writer, CommandKind::members);
+  write_fields(writer, CommandKind::members);
   writer.text(generation.group);
   writer.number(generation.generation);
   writer.text(generation.protocol_type);
@@ -175,7 +155,7 @@ void encode_members(const Generation& generation, std::vector<std::byte>& out) {
 
 void encode_consumers(const ConsumerChange& change, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  put_kind(writer, CommandKind::consumers);
+  write_fields(writer, CommandKind::consumers);
   writer.text(change.group);
   writer.number(change.epoch);
   writer.number(change.known_at);
@@ -188,7 +168,7 @@ void encode_consumers(const ConsumerChange& change, std::vector<std::byte>& out)
 void encode_commit(std::string_view group, const std::vector<OffsetToCommit>& offsets,
                    std::vector<std::byte>& out, std::optional<std::int64_t> producer) {
   ByteWriter writer(out);
-  put_kind(writer, producer ? CommandKind::stage : CommandKind::commit);
+  write_fields(writer, producer ? CommandKind::stage : CommandKind::commit);
   if (producer) writer.number(*producer);
   put_offsets(writer, group, offsets);
 }
@@ -196,7 +176,7 @@ void encode_commit(std::string_view group, const std::vector<OffsetToCommit>& of
 void encode_forget(std::string_view group, const std::vector<OffsetName>& offsets,
                    std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  put_kind(writer, CommandKind::forget);
+  write_fields(writer, CommandKind::forget);
   writer.text(group);
   writer.number(static_cast<std::uint32_t>(offsets.size()));
   for (const OffsetName& offset : offsets) {
@@ -207,28 +187,28 @@ void encode_forget(std::string_view group, const std::vector<OffsetName>& offset
 
 void encode_remove(std::string_view group, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  put_kind(writer, CommandKind::remove);
+  write_fields(writer, CommandKind::remove);
   writer.text(group);
 }
 
 void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  put_kind(writer, CommandKind::expire);
+  write_fields(writer, CommandKind::expire);
   writer.number(until_ms);
 }
 
 void encode_copy(std::string_view group, const CopyMark& mark, bool reclaims,
                  const std::vector<OffsetToCommit>& offsets, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  put_kind(writer, CommandKind::copy);
-  put_mark(writer, mark);
+  write_fields(writer, CommandKind::copy);
+  write_fields(writer, mark);
   writer.number(static_cast<std::uint8_t>(reclaims));
   put_offsets(writer, group, offsets);
 }
 
 void encode_release(std::string_view group, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  put_kind(writer, CommandKind::release);
+  write_fields(writer, CommandKind::release);
   writer.text(group);
 }
 
@@ -243,45 +223,25 @@ std::optional<State::Decoded> State::decode(ByteView bytes) {
       command.members.protocol_type = reader.text();
       command.members.protocol_name = reader.text();
       command.members.leader = reader.text();
-      const std::uint32_t count = reader.count(kMemberBytesMin);
-      for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {
-        Member member = get_member(reader);
-        std::string id = member.id;
-        command.members.members.insert_or_assign(std::move(id), std::move(member));
-      }
+      get_members(reader, command.members);
       break;
     }
     case CommandKind::consumers: {
       command.group = reader.text();
       command.members.generation = reader.number<std::int32_t>();
       command.members.known_at = reader.number<std::uint64_t>();
-      command.gone = get_texts(reader);
-      const std::uint32_t count = reader.count(kConsumerBytesMin);
-      for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {
-        ConsumerMember member = get_consumer(reader);
-        std::string id = member.id;
-        command.members.consumers.insert_or_assign(std::move(id), std::move(member));
-      }
+      command.gone = read_fields<std::vector<std::string>>(reader);
+      get_consumers(reader, command.members);
       break;
     }
     case CommandKind::stage:
     case CommandKind::copy:
     case CommandKind::commit: {
       if (command.kind == CommandKind::stage) command.producer = reader.number<std::int64_t>();
-      if (command.kind == CommandKind::copy) command.mark = get_mark(reader);
+      if (command.kind == CommandKind::copy) command.mark = read_fields<CopyMark>(reader);
       command.reclaims = command.kind == CommandKind::copy && reader.number<std::uint8_t>() != 0;
       command.group = reader.text();
-      const std::uint32_t count = reader.count(kOffsetBytesMin);
-      for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {
-        Decoded::Offset& offset = command.offsets.emplace_back();
-        offset.topic = reader.text();
-        offset.topic_id = get_uuid(reader);
-        offset.known_at = reader.number<std::uint64_t>();
-        offset.partition = reader.number<std::int32_t>();
-        offset.value.offset = reader.number<std::int64_t>();
-        offset.value.leader_epoch = reader.number<std::int32_t>();
-        offset.value.metadata = reader.text();
-      }
+      command.offsets = read_fields<std::vector<Decoded::Offset>>(reader);
       break;
     }
     case CommandKind::forget: {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "esc/base/byte_codec.h"
+#include "esc/base/fields.h"
 #include "esc/coord/state.h"
 
 namespace esc::coord {
@@ -16,17 +16,12 @@ enum class CommandKind : std::uint8_t {
   forget = 3,
   remove = 4,
   expire = 5,
-  nothing = 6,    // a no-op that earlier versions proposed before they responded to OffsetFetch
-  consumers = 7,  // since feature level 2
-  stage = 8,      // since feature level 3
-  copy = 9,       // since feature level 4
-  release = 10    // since feature level 4
+  nothing = 6,  // a no-op that earlier versions proposed before they responded to OffsetFetch
+  consumers = 7,
+  stage = 8,
+  copy = 9,
+  release = 10
 };
-
-// Minimum encoded sizes, used to check array counts against the remaining bytes.
-inline constexpr std::size_t kMemberBytesMin = 4 + 1 + 4 + 4 + 4 + 4 + 4 + 4;
-inline constexpr std::size_t kConsumerBytesMin = kMemberBytesMin + 1 + 4 + 4 + 4 + 4 + 4 + 4 + 4;
-inline constexpr std::size_t kOffsetBytesMin = 4 + 16 + 8 + 4 + 8 + 4 + 4;
 
 struct State::Decoded {
   struct Offset {
@@ -35,6 +30,10 @@ struct State::Decoded {
     std::uint64_t known_at = 0;
     std::int32_t partition = 0;
     CommittedOffset value;
+    static void describe(auto& fields, auto& self) {
+      fields(self.topic, self.topic_id.bytes, self.known_at, self.partition, self.value.offset,
+             self.value.leader_epoch, self.value.metadata);
+    }
   };
   CommandKind kind = CommandKind::nothing;
   std::string group;
@@ -48,11 +47,9 @@ struct State::Decoded {
 };
 
 void put_member(ByteWriter& writer, const Member& member);
-[[nodiscard]] Member get_member(ByteReader& reader);
 void put_consumer(ByteWriter& writer, const ConsumerMember& member);
-[[nodiscard]] ConsumerMember get_consumer(ByteReader& reader);
-void put_mark(ByteWriter& writer, const CopyMark& mark);
-[[nodiscard]] CopyMark get_mark(ByteReader& reader);
-[[nodiscard]] wire::Uuid get_uuid(ByteReader& reader);
+// These two read a list of members into `group`.
+void get_members(ByteReader& reader, StoredGroup& group);
+void get_consumers(ByteReader& reader, StoredGroup& group);
 
 }  // namespace esc::coord

@@ -83,10 +83,6 @@ void Coordinator::end_transaction(Index index, WallMs timestamp, std::int64_t pr
   parts_->ledger.state().end_transaction(index, timestamp, producer, committed);
 }
 
-void Coordinator::save(std::vector<std::byte>& out) const {
-  if (options().injected_bug != InjectedBug::groups_not_saved) state().save(out);
-}
-
 void Coordinator::begin_saving(StateRecords& out, bool everything) {
   if (options().injected_bug != InjectedBug::groups_not_saved)
     parts_->ledger.state().begin_saving(out, everything);

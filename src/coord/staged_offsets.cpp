@@ -71,39 +71,9 @@ bool State::is_staged(std::string_view group, std::string_view topic, std::int32
   return at != staged_.end() && at->first.is(group, topic, partition);
 }
 
-void State::save_staged(ByteWriter& writer) const {
-  writer.number(static_cast<std::uint32_t>(staged_.size()));
-  for (const auto& [name, offset] : staged_) {
-    writer.text(name.group);
-    writer.text(name.topic);
-    writer.number(name.partition);
-    writer.number(name.producer);
-    writer.bytes(offset.topic_id.bytes);
-    writer.number(offset.known_at);
-    writer.number(offset.value.offset);
-    writer.number(offset.value.leader_epoch);
-    writer.text(offset.value.metadata);
-    writer.number(offset.index.value());
-  }
-}
-
 void State::load_staged(ByteReader& reader) {
-  const std::uint32_t count = reader.count(kOffsetBytesMin);
-  for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {
-    StagedName name;
-    name.group = reader.text();
-    name.topic = reader.text();
-    name.partition = reader.number<std::int32_t>();
-    name.producer = reader.number<std::int64_t>();
-    StagedOffset offset;
-    offset.topic_id = get_uuid(reader);
-    offset.known_at = reader.number<std::uint64_t>();
-    offset.value.offset = reader.number<std::int64_t>();
-    offset.value.leader_epoch = reader.number<std::int32_t>();
-    offset.value.metadata = reader.text();
-    offset.index = Index(reader.number<std::uint64_t>());
+  for (auto& [name, offset] : read_fields<std::vector<std::pair<StagedName, StagedOffset>>>(reader))
     add_staged(std::move(name), std::move(offset));
-  }
 }
 
 }  // namespace esc::coord

@@ -10,12 +10,10 @@
 namespace esc::coord {
 namespace {
 
-// Version 2 adds KIP-848 groups (feature level 2), and version 3 adds staged offsets. Each is written only if
-// the state contains such data.
-constexpr std::uint32_t kStateVersion = 1;
-// Version 4 consists of state records. The staged offsets come first, and there is no group count. Each
-// group has a CopyMark and `released_by`.
-constexpr std::uint32_t kStateVersionMax = 4;
+// Versions 1 to 3 are only read. Version 2 adds KIP-848 groups, and version 3 adds staged offsets. Version 4
+// consists of state records. The staged offsets come first, and there is no group count. Each group has a
+// CopyMark and `released_by`.
+constexpr std::uint32_t kStateVersion = 4;
 // The estimated overhead of a map node and its strings.
 constexpr std::uint64_t kNodeBytes = 96;
 
@@ -52,21 +50,7 @@ std::uint64_t group_bytes(const std::string& name, const StoredGroup& group) {
   return bytes;
 }
 
-void put_topic(ByteWriter& writer, const std::string& name, const TopicOffsets& topic) {
-  writer.text(name);
-  writer.bytes(topic.topic_id.bytes);
-  writer.number(topic.known_at);
-  writer.number(static_cast<std::uint32_t>(topic.partitions.size()));
-  for (const auto& [partition, offset] : topic.partitions) {
-    writer.number(partition);
-    writer.number(offset.offset);
-    writer.number(offset.leader_epoch);
-    writer.number(offset.committed_ms);
-    writer.text(offset.metadata);
-  }
-}
-
-void put_group(ByteWriter& writer, const std::string& name, const StoredGroup& group, std::uint32_t version) {
+void put_group(ByteWriter& writer, const std::string& name, const StoredGroup& group) {
   writer.text(name);
   writer.number(group.generation);
   writer.text(group.protocol_type);
@@ -75,45 +59,28 @@ void put_group(ByteWriter& writer, const std::string& name, const StoredGroup& g
   writer.number(group.empty_since_ms);
   writer.number(static_cast<std::uint32_t>(group.members.size()));
   for (const auto& [id, member] : group.members) put_member(writer, member);
-  if (version >= 2) {
-    writer.number(static_cast<std::uint8_t>(group.assigned_here));
-    writer.number(group.known_at);
-    writer.number(static_cast<std::uint32_t>(group.consumers.size()));
-    for (const auto& [id, member] : group.consumers) put_consumer(writer, member);
-  }
-  if (version >= 4) {
-    put_mark(writer, group.copy);
-    writer.number(group.released_by);
-  }
+  write_fields(writer, group.assigned_here);
+  writer.number(group.known_at);
+  writer.number(static_cast<std::uint32_t>(group.consumers.size()));
+  for (const auto& [id, member] : group.consumers) put_consumer(writer, member);
+  write_fields(writer, group.copy);
+  writer.number(group.released_by);
   writer.number(static_cast<std::uint32_t>(group.topics.size()));
-  for (const auto& [topic, offsets] : group.topics) put_topic(writer, topic, offsets);
+  for (const auto& [topic, offsets] : group.topics) {
+    writer.text(topic);
+    writer.bytes(offsets.topic_id.bytes);
+    writer.number(offsets.known_at);
+    write_fields(writer, offsets.partitions);
+  }
 }
 
 TopicOffsets get_topic(ByteReader& reader) {
   TopicOffsets topic;
-  topic.topic_id = get_uuid(reader);
+  topic.topic_id.bytes = read_fields<decltype(wire::Uuid::bytes)>(reader);
   topic.known_at = reader.number<std::uint64_t>();
-  const std::uint32_t count = reader.count(28);
-  for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {
-    const auto partition = reader.number<std::int32_t>();
-    CommittedOffset& offset = topic.partitions[partition];
-    offset.offset = reader.number<std::int64_t>();
-    offset.leader_epoch = reader.number<std::int32_t>();
-    offset.committed_ms = reader.number<std::int64_t>();
-    offset.metadata = reader.text();
-  }
+  for (auto& [partition, offset] : read_fields<std::vector<std::pair<std::int32_t, CommittedOffset>>>(reader))
+    topic.partitions[partition] = std::move(offset);
   return topic;
-}
-
-void get_consumers(ByteReader& reader, StoredGroup& group) {
-  group.assigned_here = reader.number<std::uint8_t>() != 0;
-  group.known_at = reader.number<std::uint64_t>();
-  const std::uint32_t count = reader.count(kConsumerBytesMin);
-  for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {
-    ConsumerMember member = get_consumer(reader);
-    std::string id = member.id;
-    group.consumers.insert_or_assign(std::move(id), std::move(member));
-  }
 }
 
 StoredGroup get_group(ByteReader& reader, std::uint32_t version) {
@@ -123,15 +90,14 @@ StoredGroup get_group(ByteReader& reader, std::uint32_t version) {
   group.protocol_name = reader.text();
   group.leader = reader.text();
   group.empty_since_ms = reader.number<std::int64_t>();
-  const std::uint32_t members = reader.count(kMemberBytesMin);
-  for (std::uint32_t i = 0; i < members && !reader.failed(); ++i) {
-    Member member = get_member(reader);
-    std::string id = member.id;
-    group.members.insert_or_assign(std::move(id), std::move(member));
+  get_members(reader, group);
+  if (version >= 2) {
+    group.assigned_here = read_fields<bool>(reader);
+    group.known_at = reader.number<std::uint64_t>();
+    get_consumers(reader, group);
   }
-  if (version >= 2) get_consumers(reader, group);
   if (version >= 4) {
-    group.copy = get_mark(reader);
+    group.copy = read_fields<CopyMark>(reader);
     group.released_by = reader.number<std::uint64_t>();
   }
   const std::uint32_t topics = reader.count(32);
@@ -333,23 +299,10 @@ void State::expire(std::int64_t until_ms) {
   }
 }
 
-void State::save(std::vector<std::byte>& out) const {
-  ByteWriter writer(out);
-  const bool any_assigned_here =
-      std::ranges::any_of(groups_, [](const auto& group) { return group.second.assigned_here; });
-  const std::uint32_t version = !staged_.empty() ? 3 : any_assigned_here ? 2 : kStateVersion;
-  writer.number(version);
-  writer.number(applied_.value());
-  writer.number(log_time_ms_);
-  writer.number(static_cast<std::uint32_t>(groups_.size()));
-  for (const auto& [name, group] : groups_) put_group(writer, name, group, version);
-  if (version >= 3) save_staged(writer);
-}
-
 void State::append_group(std::string_view name, std::vector<std::byte>& out) const {
   ByteWriter writer(out);
   if (const auto group = groups_.find(name); group != groups_.end())
-    put_group(writer, group->first, group->second, kStateVersionMax);
+    put_group(writer, group->first, group->second);
 }
 
 void State::before_change(std::string_view group) {
@@ -359,10 +312,10 @@ void State::before_change(std::string_view group) {
 void State::begin_saving(StateRecords& out, bool everything) {
   out.put(StateTable::consumer_groups, {}, [this](std::vector<std::byte>& header) {
     ByteWriter writer(header);
-    writer.number(kStateVersionMax);
+    writer.number(kStateVersion);
     writer.number(applied_.value());
     writer.number(log_time_ms_);
-    save_staged(writer);
+    write_fields(writer, staged_);
   });
   saver_.begin(out, everything);
 }
@@ -374,11 +327,11 @@ bool State::save_some() {
 Status State::load(ByteView state) {
   ByteReader reader(state);
   const auto version = reader.number<std::uint32_t>();
-  if (version < kStateVersion || version > kStateVersionMax) {
+  if (version == 0 || version > kStateVersion) {
     return fail(Errc::unsupported, "the consumer groups in the checkpoint have version " +
                                        std::to_string(version) +
                                        ", but this build reads only up to version " +
-                                       std::to_string(kStateVersionMax) + ": use the build that wrote it");
+                                       std::to_string(kStateVersion) + ": use the build that wrote it");
   }
   State loaded;
   loaded.applied_ = Index(reader.number<std::uint64_t>());

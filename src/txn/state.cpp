@@ -78,12 +78,6 @@ void State::append_id(std::string_view id, std::vector<std::byte>& out) const {
   if (const auto found = by_id_.find(id); found != by_id_.end()) write_fields(writer, *found->second);
 }
 
-void State::save(std::vector<std::byte>& out) const {
-  append_header(out);
-  ByteWriter writer(out);
-  for (const auto& [index, stored] : by_use_) write_fields(writer, stored);
-}
-
 void State::begin_saving(StateRecords& out, bool everything) {
   out.put(StateTable::transactional_ids, {}, std::bind_front(&State::append_header, this));
   saver_.begin(out, everything);

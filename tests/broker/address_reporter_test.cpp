@@ -21,7 +21,7 @@ TEST(AddressReporter, a_rack_of_the_file_replaces_the_recorded_one_and_no_rack_k
   own.rack = "configured";
   controller::NodeAddresses leader(living(2, 2));
   leader.on_report(NodeId(1), AddressReporter(own).next_update(view));
-  EXPECT_TRUE(leader.settle(list, kFeatureLevelMax, [](NodeId) { return true; }).empty());
+  EXPECT_TRUE(leader.settle(list, [](NodeId) { return true; }).empty());
   EXPECT_EQ(list.nodes[0].rack, "configured");
   EXPECT_EQ(list.nodes[1].rack, "added");
   EXPECT_TRUE(AddressReporter(own).next_update(view).empty());
@@ -51,7 +51,7 @@ TEST(AddressReporter, reports_until_the_node_list_has_the_addresses) {
   controller::NodeAddresses leader(living(2, 2));
   leader.on_report(NodeId(1), next_update);
   NodeList remembered{.nodes = {living(1, 9), living(2, 2)}, .removed = {}};
-  EXPECT_TRUE(leader.settle(remembered, kFeatureLevelMax, [](NodeId) { return true; }).empty());
+  EXPECT_TRUE(leader.settle(remembered, [](NodeId) { return true; }).empty());
   EXPECT_EQ(remembered.nodes[0], living(1, 1));
 }
 

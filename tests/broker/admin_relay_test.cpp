@@ -24,7 +24,6 @@ struct RelayNode : peer::test::RpcNode {
   RelayNode()
       : relay(rpc,
               {.links_to = [this](NodeId) { return LinkSet{.group_link = linked, .node_link = node_link}; },
-               .sure = [this](NodeId) { return sure; },
                .apply_change = [this](AdminCall& call) { here.push_back(&call); },
                .reply = [this](AdminCall& call) { replied.push_back(&call); }}) {}
 
@@ -42,7 +41,6 @@ struct RelayNode : peer::test::RpcNode {
 
   bool linked = true;
   bool node_link = false;
-  bool sure = false;
   bool allowed = true;
   AdminRelay::View view{.now = kSecond, .leader = NodeId(2)};
   std::vector<AdminCall*> here;
@@ -200,7 +198,6 @@ TEST(AdminRelay, a_call_is_lost_with_the_node_link_but_not_when_that_link_comes_
 TEST(AdminRelay, what_a_leader_has_not_done_when_it_loses_its_office_is_asked_of_the_next) {
   RelayNode node;
   RelayNode leader;
-  node.sure = true;
   AdminCall* const call = ask(node, {creation("new")});
   node.view.leader = NodeId(3);
   node.turn();
@@ -219,7 +216,6 @@ TEST(AdminRelay, what_a_leader_has_not_done_when_it_loses_its_office_is_asked_of
 TEST(AdminRelay, a_leader_that_has_worked_for_long_leaves_the_time_to_find_the_next) {
   RelayNode node;
   RelayNode leader;
-  node.sure = true;
   AdminCall* const call = ask(node, {creation("new")});
   node.turn(5 * kSecond);
   apply_change(node, leader, ErrorCode::not_controller, Index(0));
@@ -237,7 +233,6 @@ TEST(AdminRelay, a_leader_that_has_worked_for_long_leaves_the_time_to_find_the_n
 
 TEST(AdminRelay, an_old_leader_that_stands_still_is_not_waited_for_for_ever) {
   RelayNode node;
-  node.sure = true;
   AdminCall* const creates = ask(node, {creation("new")});
   AdminCall* const changes = ask(node, {retention("orders")});
   node.view.leader = NodeId(3);
@@ -253,7 +248,6 @@ TEST(AdminRelay, an_old_leader_that_stands_still_is_not_waited_for_for_ever) {
 TEST(AdminRelay, an_old_leader_has_the_time_to_outwait_leases_when_it_has_locked_a_user) {
   RelayNode node;
   RelayNode leader;
-  node.sure = true;
   AdminCall* const call =
       ask(node, {{catalog::ChangeUser{.name = "mallory", .locked = catalog::FlagChange::yes}}});
   node.view.leader = NodeId(3);
@@ -264,17 +258,6 @@ TEST(AdminRelay, an_old_leader_has_the_time_to_outwait_leases_when_it_has_locked
   node.turn();
   ASSERT_EQ(node.replied.size(), 1u);
   EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::none);
-}
-
-TEST(AdminRelay, release_0_1_does_not_know_whether_a_creation_was_made) {
-  RelayNode node;
-  RelayNode leader;
-  AdminCall* const call = ask(node, {creation("new")});
-  apply_change(node, leader, ErrorCode::not_controller, Index(0));
-  node.turn(AdminRelay::kAskAgainAfter);
-  ASSERT_EQ(node.replied.size(), 1u);
-  EXPECT_EQ(node.sent.size(), 1u);
-  EXPECT_EQ(call->admin_requests[0].outcome.code, ErrorCode::not_controller);
 }
 
 TEST(AdminRelay, whoever_leads_no_longer_says_so_and_the_change_is_asked_again) {

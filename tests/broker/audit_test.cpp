@@ -143,9 +143,6 @@ struct AuditInTopic : ::testing::Test {
 
 TEST_F(AuditInTopic, each_line_of_the_log_is_an_event_too) {
   EXPECT_EQ(written.count("act=create_topic"), 1u);
-  world.turn_for(kSecond);
-  EXPECT_EQ(stored(), nullptr) << "an older node does not know that only nodes write there";
-  world.finalize();
   ASSERT_TRUE(world.turn_until([&] { return has(1); }));
   EXPECT_EQ(read_audit(world),
             R"({"node":1,"act":"create_topic","result":"done","principal":"User:ANONYMOUS",)"
@@ -199,10 +196,6 @@ TEST(TopicNamedLikeTheAudits, belongs_to_clients_unless_the_audit_goes_there) {
       world.ask_produce(batch, {kAuditTopic});
       return world.produced().error_code;
     };
-    EXPECT_EQ(produce(), ErrorCode::none) << "as before the upgrade";
-    world.finalize();
-    ASSERT_TRUE(
-        world.turn_until([&] { return world.broker->context().cluster().level() == kFeatureLevelMax; }));
     EXPECT_EQ(produce(), goes_there ? ErrorCode::topic_authorization_failed : ErrorCode::none);
   }
 }

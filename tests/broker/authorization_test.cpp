@@ -43,30 +43,18 @@ TEST_F(WithRights, who_may_describe_the_cluster_learns_whether_it_stores_events)
       << "also those he may not see";
 }
 
-TEST_F(WithRights, who_may_describe_the_cluster_may_write_canaries) {
+TEST_F(WithRights, describe_on_the_cluster_does_not_allow_creating_the_canary_topic) {
   switch_on();
-  const auto create_topic = [this](std::string_view name, std::int32_t partitions, std::string_view kept_ms) {
-    const std::array configs = {wire::CreateTopicsRequest::Config{.name = "retention.ms", .value = kept_ms}};
-    std::array<wire::CreateTopicsRequest::Topic, 1> topics;
-    topics[0].name = name;
-    topics[0].num_partitions = partitions;
-    topics[0].replication_factor = -1;
-    topics[0].configs = configs;
-    wire::CreateTopicsRequest request;
-    request.topics = topics;
-    return ask<wire::CreateTopicsResponse>(request, 4).topics[0].error_code;
-  };
-  constexpr std::int32_t kOfEachGroup = kGroups;
-  constexpr ErrorCode kRefusal = ErrorCode::topic_authorization_failed;
-  EXPECT_EQ(create_topic(wire::kCanaryTopic, kOfEachGroup, "3600000"), kRefusal);
   ASSERT_EQ(create(rule(Permission::allow, Operation::describe, ResourceType::cluster)), ErrorCode::none);
-  EXPECT_EQ(create_topic("another", kOfEachGroup, "3600000"), kRefusal);
-  EXPECT_EQ(create_topic(wire::kCanaryTopic, kOfEachGroup, "-1"), kRefusal) << "not as esctl does";
-  EXPECT_EQ(create_topic(wire::kCanaryTopic, kOfEachGroup + 1, "3600000"), kRefusal);
-  EXPECT_EQ(create_topic(wire::kCanaryTopic, kOfEachGroup, "3600000"), ErrorCode::none);
+  const std::array topics = {wire::CreateTopicsRequest::Topic{
+      .name = wire::kCanaryTopic, .num_partitions = 1, .replication_factor = -1}};
+  wire::CreateTopicsRequest request;
+  request.topics = topics;
+  EXPECT_EQ(ask<wire::CreateTopicsResponse>(request, 4).topics[0].error_code,
+            ErrorCode::topic_authorization_failed);
 }
 
-TEST_F(WithRights, who_may_write_canaries_may_read_them_if_a_rule_says_so) {
+TEST_F(WithRights, reading_canaries_needs_an_acl) {
   switch_on();
   ASSERT_EQ(create(rule(Permission::allow, Operation::describe, ResourceType::cluster)), ErrorCode::none);
   const std::array partitions = {wire::FetchRequest::Partition{}};

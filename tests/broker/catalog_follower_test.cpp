@@ -10,7 +10,7 @@ TEST(CatalogFollower, keeps_the_nodes_catalog_while_the_replica_is_behind_it) {
   const catalog::Catalog& of_replica = world.broker->controller()->committed();
   world.apply_topic("first", {1});
   std::vector<std::byte> older;
-  world.catalog_machine().save(older);
+  of_replica.save(older);
   world.apply_topic("second", {2});
   world.apply_deletion("first");
   const std::uint64_t version = cluster.topics_version();

@@ -88,12 +88,9 @@ TEST(ConsumerGroups, tell_their_members_when_to_come_again_as_the_group_is_confi
   EXPECT_EQ(interval_ms, 2'000);
 }
 
-TEST(ConsumerGroups, wait_until_the_cluster_has_the_level_that_brings_them) {
+TEST(ConsumerGroups, are_offered) {
   World world(1);
   world.lead_with_topic("orders", 3);
-  EXPECT_FALSE(offered(world, wire::ApiKey::consumer_group_heartbeat));
-  EXPECT_EQ(heartbeat(world, 0).error_code, ErrorCode::unsupported_version);
-  world.finalize();
   EXPECT_TRUE(offered(world, wire::ApiKey::consumer_group_heartbeat));
   EXPECT_TRUE(offered(world, wire::ApiKey::consumer_group_describe));
   EXPECT_EQ(heartbeat(world, 0).error_code, ErrorCode::none);

@@ -365,6 +365,7 @@ TEST(GroupRequests, librdkafka_alone_loses_its_connection_when_it_asks_another_n
     world.call<wire::ApiVersionsResponse>(
         wire::ApiVersionsRequest{.client_software_name = name, .client_software_version = version}, 3);
     world.ask(wire::OffsetFetchRequest{.group_id = kGroup}, 7);
+    EXPECT_TRUE(world.turn_until([&] { return world.answered() || world.net.closed.contains(0); })) << name;
     world.turn_for(100 * kMillisecond);
     EXPECT_NE(world.answered(), world.net.closed.contains(0)) << name;
     return world.net.closed.contains(0);

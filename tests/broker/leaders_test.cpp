@@ -113,13 +113,7 @@ TEST(Reassignments, choose_who_leads) {
   EXPECT_EQ(replicas_of(world, first), (Nodes{1, 2, 3})) << "groups take turns";
   EXPECT_EQ(replicas_of(world, 1 - first), (Nodes{2, 3, 1}));
   const auto index = static_cast<std::int32_t>(first);
-  const Outcome early = reassign(world, "orders", index, Nodes{3, 1, 2});
-  EXPECT_EQ(early.code, ErrorCode::policy_violation);
-  EXPECT_NE(early.message.find("--finalize"), std::string::npos);
   EXPECT_EQ(reassign(world, "orders", index, Nodes{1, 2, 3}).code, ErrorCode::none) << "it is so";
-  world.finalize();
-  ASSERT_TRUE(
-      world.turn_until([&] { return world.broker->context().cluster().level() == kFeatureLevelMax; }));
   EXPECT_EQ(reassign(world, "orders", index, Nodes{3, 1, 2}).code, ErrorCode::none);
   EXPECT_EQ(replicas_of(world, first), (Nodes{3, 1, 2}));
   EXPECT_EQ(replicas_of(world, 1 - first), (Nodes{2, 3, 1})) << "another group";

@@ -129,9 +129,6 @@ TEST_F(LongProduce, a_batch_that_fits_no_memory_is_stored_and_read_again) {
       .name = "long", .num_partitions = 1, .replication_factor = -1, .configs = limit}};
   wire::CreateTopicsRequest create;
   create.topics = topics;
-  EXPECT_EQ(world.call<wire::CreateTopicsResponse>(create, 7).topics[0].error_code, ErrorCode::invalid_config)
-      << "nodes of the release before would not read it";
-  world.finalize();
   ASSERT_EQ(world.call<wire::CreateTopicsResponse>(create, 7).topics[0].error_code, ErrorCode::none);
   for (std::int64_t offset = 0; offset < 4; ++offset) {
     receive(frame_of({0}, kValueBytes, "long"), 64 * kKiB);

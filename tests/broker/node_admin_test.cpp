@@ -83,10 +83,7 @@ TEST_F(Nodes, addresses_that_cannot_work_are_refused) {
   EXPECT_EQ(listed(), "configured 1 2 3");
 }
 
-TEST_F(Nodes, may_have_names_once_every_node_looks_them_up) {
-  world.finalize();
-  ASSERT_TRUE(
-      world.turn_until([&] { return world.broker->context().cluster().level() == kFeatureLevelMax; }));
+TEST_F(Nodes, may_have_host_names) {
   EXPECT_EQ(alter(adding(4, "node4.example.org")), ErrorCode::none) << said;
 }
 

@@ -240,19 +240,5 @@ TEST_F(NodeSettings, groups_have_some_too) {
             ErrorCode::invalid_request);
 }
 
-TEST(NodeSettingsLevel, wait_until_the_cluster_is_upgraded) {
-  World world(1);
-  ASSERT_NO_FATAL_FAILURE(world.lead());
-  const std::array configs = {Alter::Resource::Config{.name = "num.partitions", .value = "3"}};
-  const std::array resources = {
-      Alter::Resource{.resource_type = kNodeResource, .resource_name = "", .configs = configs}};
-  Alter request;
-  request.resources = resources;
-  const auto answer = world.call<wire::IncrementalAlterConfigsResponse>(request, 1);
-  EXPECT_EQ(answer.responses[0].error_code, ErrorCode::invalid_request);
-  EXPECT_NE(answer.responses[0].error_message->find("esctl cluster upgrade --finalize"),
-            std::string_view::npos);
-}
-
 }  // namespace
 }  // namespace esc::broker::test

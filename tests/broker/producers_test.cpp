@@ -54,11 +54,13 @@ TEST(InitProducerId, every_producer_gets_an_id_of_its_own_and_epoch_0) {
   }
 }
 
-TEST(InitProducerId, transactions_wait_for_the_level) {
+TEST(InitProducerId, a_transactional_producer_retries_while_the_catalog_is_not_current) {
   World world(1);
-  world.lead();
+  world.lead_with_topic("orders", 1);
+  world.turn_for(kSecond);
+  world.broker->context().set_catalog_current(false);
   const Init answer = init(world, "payments");
-  EXPECT_EQ(answer.error_code, ErrorCode::transactional_id_authorization_failed);
+  EXPECT_EQ(answer.error_code, ErrorCode::not_coordinator);
   EXPECT_EQ(answer.producer_id, -1);
 }
 

@@ -354,15 +354,5 @@ TEST_F(WithQuotas, filters_find_names_defaults_and_all) {
   EXPECT_FALSE(rejected.entries.has_value());
 }
 
-TEST(Quotas, wait_for_the_level_that_knows_them) {
-  World world(1);
-  world.lead();
-  const std::array entries = {AlterQuotas::Entry{.entity = kAnyUser}};
-  AlterQuotas request;
-  request.entries = entries;
-  const auto answer = world.call<wire::AlterClientQuotasResponse>(request, 1);
-  EXPECT_EQ(answer.entries[0].error_code, ErrorCode::unsupported_version);
-}
-
 }  // namespace
 }  // namespace esc::broker::test

@@ -23,11 +23,8 @@ struct RaiseGroups : testing::Test {
   std::string said;
 };
 
-TEST_F(RaiseGroups, waits_for_the_level_of_the_cluster) {
-  EXPECT_EQ(raise(4), ErrorCode::invalid_request);
-  EXPECT_NE(said.find("esctl cluster upgrade --finalize"), std::string::npos) << said;
+TEST_F(RaiseGroups, accepts_the_same_or_a_higher_count) {
   EXPECT_EQ(raise(2), ErrorCode::none) << "as it is";
-  world.finalize();
   EXPECT_EQ(raise(4), ErrorCode::none) << said;
 }
 

@@ -74,8 +74,9 @@ TEST(DescribeCluster, nodes_that_are_gone_are_named_as_fenced_when_asked_for) {
   }
 }
 
-TEST(ListTransactions, below_their_level_there_are_none) {
+TEST(ListTransactions, a_new_cluster_has_none) {
   World world(1);
+  world.lead();
   const std::array<wire::String, 2> states = {"Ongoing", "Resting"};
   wire::ListTransactionsRequest list;
   list.state_filters = states;

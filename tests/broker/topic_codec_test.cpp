@@ -224,14 +224,5 @@ TEST_F(TopicCodec, duplicates_are_found_by_their_event_ids) {
   }
 }
 
-TEST(TopicCodecLevel, waits_until_the_cluster_is_upgraded) {
-  World world(1);
-  ASSERT_NO_FATAL_FAILURE(world.lead());
-  EXPECT_EQ(create(world, "t", {{"compression.type", "zstd"}}), ErrorCode::invalid_config);
-  EXPECT_EQ(create(world, "t", {{"compression.type", "producer"}}), ErrorCode::none);
-  ASSERT_NO_FATAL_FAILURE(world.finalize());
-  EXPECT_EQ(create(world, "u", {{"compression.type", "zstd"}}), ErrorCode::none);
-}
-
 }  // namespace
 }  // namespace esc::broker::test

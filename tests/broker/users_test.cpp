@@ -48,7 +48,7 @@ BrokerOptions with_listeners() {
   return options;
 }
 
-struct UsersAtFirst : testing::Test {
+struct Users : testing::Test {
   void SetUp() override { world.lead(); }
 
   // By the client of that connection.
@@ -82,9 +82,7 @@ struct UsersAtFirst : testing::Test {
 
   World world{1, with_listeners()};
   std::string said;
-};
 
-struct Users : UsersAtFirst {
   void SetUp() override {
     world.lead();
     world.finalize();
@@ -92,14 +90,6 @@ struct Users : UsersAtFirst {
         world.turn_until([&] { return world.broker->context().cluster().level() == kFeatureLevelMax; }));
   }
 };
-
-TEST_F(UsersAtFirst, wait_for_the_level_of_the_cluster) {
-  EXPECT_EQ(create("alice"), ErrorCode::unsupported_version);
-  EXPECT_NE(said.find("esctl cluster upgrade --finalize"), std::string::npos) << said;
-  EXPECT_EQ(alter_credentials({}, {Password("secret").of("alice")}),
-            (std::map<std::string, ErrorCode>{{"alice", ErrorCode::unsupported_version}}));
-  EXPECT_EQ(find("alice"), nullptr);
-}
 
 TEST_F(Users, are_created_changed_and_deleted) {
   const Password first("secret");

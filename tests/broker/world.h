@@ -120,6 +120,7 @@ struct World final : replica::RaftGroupOwner, Router {
     broker = std::make_unique<Broker>(env, log, registry.scope(), options, *this);
     for (std::uint32_t id = 0; id < replicas; ++id) open_group(RaftGroupId(id), voters);
     start_controller(*broker);
+    broker->context().set_level(kFeatureLevelMin);
     broker->context().set_catalog_current(true);  // also where nobody leads
     hear_of_older_node();
     broker->adopt({});
@@ -133,13 +134,13 @@ struct World final : replica::RaftGroupOwner, Router {
   World(const World&) = delete;
   World& operator=(const World&) = delete;
 
-  // Node 3 runs the release before: the cluster has level 1 until finalize().
+  // Node 3 runs the release before: the cluster has level 4 until finalize().
   void hear_of_older_node() {
     broker->do_work(clock.now());
     std::vector<std::byte> told;
     ByteWriter writer(told);
     writer.number(std::uint32_t{3});
-    writer.number(kFeatureLevelFirst.value());
+    writer.number(kFeatureLevelMin.value());
     writer.number(std::int64_t{0});
     broker->on_service(RaftGroupId(0), NodeId(2), {.kind = peer::kServiceLevels, .tag = 0}, told);
   }

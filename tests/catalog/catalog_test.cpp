@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "esc/base/fields.h"
+
 namespace esc::catalog {
 namespace {
 
@@ -76,6 +78,35 @@ TEST(Catalog, a_saved_catalog_loads_to_the_same_state) {
   EXPECT_EQ(loaded.applied(), Index(3));
 }
 
+TEST(Catalog, loads_versions_1_to_4) {
+  const NodeList nodes{.nodes = {{.node = NodeId(1), .host = "a", .port = 9092}}, .removed = {}};
+  const RaftGroupCount count{.groups = 5, .later = 2};
+  const User alice{.name = "alice", .administrator = true};
+  std::vector<std::byte> state;
+  ByteWriter writer(state);
+  const auto write = [&writer](const auto&... fields) { (write_fields(writer, fields), ...); };
+  Catalog loaded;
+  const auto loads_as = [&](std::uint32_t version) {
+    store_le(state.data(), version);
+    return loaded.load(state).has_value() && !Catalog().load(ByteView(state).first(state.size() - 1));
+  };
+  constexpr std::uint32_t kEmptyList = 0;
+  write(std::uint32_t{0}, Index(7), PartitionId(9), std::vector{topic(1, "orders", 1, 3)});
+  ASSERT_TRUE(loads_as(1));
+  EXPECT_EQ(loaded.applied(), Index(7));
+  EXPECT_EQ(loaded.next_partition_id(), PartitionId(9));
+  EXPECT_EQ(loaded.partition_count(), 3u);
+  write(nodes);
+  ASSERT_TRUE(loads_as(2));
+  EXPECT_EQ(loaded.nodes(), nodes);
+  write(kEmptyList, kEmptyList, count);
+  ASSERT_TRUE(loads_as(3));
+  EXPECT_EQ(loaded.groups(), count);
+  write(std::vector{alice}, kEmptyList, kEmptyList);
+  ASSERT_TRUE(loads_as(4));
+  EXPECT_EQ(loaded.users().at("alice"), alice);
+}
+
 TEST(Catalog, a_fenced_deletion_during_a_split_is_kept_until_it_is_forgotten) {
   Catalog catalog;
   Topic deleted = topic(1, "a", 1, 1);
@@ -146,7 +177,7 @@ TEST(Catalog, nodes_are_those_of_the_last_list_and_come_back_from_a_checkpoint) 
   ASSERT_TRUE(loaded.load(state).has_value());
   EXPECT_EQ(loaded.nodes(), list);
   EXPECT_NE(loaded.find("orders"), nullptr);
-  // Until somebody changes them there are none, and a build that knows of none reads the state.
+  // Until somebody changes them there are none.
   ASSERT_TRUE(loaded.load(without).has_value());
   EXPECT_EQ(loaded.nodes(), NodeList{});
   for (std::size_t bytes = 0; bytes < state.size(); ++bytes)
@@ -183,7 +214,7 @@ TEST(Catalog, settings_of_an_owner_are_those_of_the_last_command_and_come_back_f
   EXPECT_TRUE(catalog.settings().empty());
   saved.clear();
   catalog.save(saved);
-  EXPECT_EQ(saved.size(), without.size()) << "the release before can read it again";
+  EXPECT_EQ(saved.size(), without.size());
   ASSERT_TRUE(loaded.load(saved).has_value());
   EXPECT_TRUE(loaded.settings().empty());
 }
@@ -324,13 +355,10 @@ TEST(Catalog, credential_origins_and_logouts_survive_a_checkpoint) {
   const Logouts logouts{.generation = 1, .sessions = {5, 6}};
   std::vector<std::byte> state;
   catalog.apply(Index(1), encode(command::SetUser{{.name = "alice"}}));
-  catalog.save(state);
-  EXPECT_EQ(state[0], std::byte{4}) << "older releases read this version";
   catalog.apply(Index(2),
                 encode(command::SetUserOfLevel4{
                     {.name = "bob", .origin = CredentialOrigin::one_password, .groups = {"a", "b"}}}));
   catalog.apply(Index(3), encode(command::SetLogouts{"alice", logouts}));
-  state.clear();
   catalog.save(state);
   EXPECT_EQ(state[0], std::byte{5});
   Catalog loaded;

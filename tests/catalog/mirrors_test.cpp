@@ -15,7 +15,7 @@ class Mirrors : public testing::Test {
 
   Mirrors() { options_.cluster_id = "here"; }
 
-  Code submit(CatalogRequest::Asked asked, FeatureLevel level = kLevelOfMirrors) {
+  Code submit(CatalogRequest::Asked asked, FeatureLevel level = kFeatureLevelMin) {
     CatalogRequest request{.asked = std::move(asked)};
     const ValidationContext context{.options = options_,
                                     .file_options = options_,
@@ -88,7 +88,6 @@ class Mirrors : public testing::Test {
 };
 
 TEST_F(Mirrors, the_creation_checks_the_definition) {
-  EXPECT_EQ(submit(creation(), FeatureLevel(3)), Code::policy_violation);
   const auto rejects = [this](const auto& spoil) {
     ChangeMirror spoiled = creation();
     spoil(spoiled);

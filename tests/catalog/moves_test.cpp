@@ -27,11 +27,11 @@ class Moves : public testing::Test {
     return nodes;
   }
   void apply(const CatalogCommand& command) { catalog_.apply(catalog_.applied().next(), encode(command)); }
-  ErrorCode submit(CatalogRequest::Asked asked, FeatureLevel level = kLevelOfPlacements) {
+  ErrorCode submit(CatalogRequest::Asked asked) {
     CatalogRequest request{.asked = std::move(asked)};
     const ValidationContext context{.options = options_,
                                     .file_options = options_,
-                                    .level = level,
+                                    .level = kFeatureLevelMin,
                                     .groups_in_use = {kCatalogGroup, kMoved},
                                     .prng = prng_};
     if (const auto command = validate_request(context, catalog_, request)) apply(*command);
@@ -63,7 +63,6 @@ TEST_F(Moves, invalid_requests_change_nothing) {
   for (const Ids nodes : {Ids{1, 2}, Ids{1, 2, 9}, Ids{1, 2, 2}})
     EXPECT_EQ(move(nodes), ErrorCode::invalid_replica_assignment);
   EXPECT_EQ(submit(MoveReplicas{RaftGroupId(2), ids({1, 2, 3})}), ErrorCode::resource_not_found);
-  EXPECT_EQ(submit(MoveReplicas{kMoved, ids({1, 2, 3})}, FeatureLevel(3)), ErrorCode::policy_violation);
   EXPECT_EQ(move({}), ErrorCode::none) << "the Raft group is on all nodes already";
   EXPECT_TRUE(catalog_.placements().empty());
 }

@@ -51,7 +51,7 @@ class PlannedCluster {
     CatalogRequest request{.asked = std::move(asked)};
     const ValidationContext context{.options = options,
                                     .file_options = options,
-                                    .level = level,
+                                    .level = kFeatureLevelMin,
                                     .now = time(),
                                     .groups_in_use = groups(),
                                     .reports = [this] { return reports(); },
@@ -208,7 +208,6 @@ class PlannedCluster {
 
   NodeOptions options;
   Catalog catalog;
-  FeatureLevel level = kLevelOfPlacements;
   std::map<NodeId, Machine> machines;
   std::map<PartitionId, std::uint64_t> partition_bytes;
   std::string message;             // of the last request

@@ -65,13 +65,10 @@ TEST_F(Planning, nothing_moves_without_a_factor_or_without_spare_nodes) {
   EXPECT_TRUE(catalog.placements().empty());
 }
 
-TEST_F(Planning, the_factor_is_3_or_5_for_the_whole_cluster_at_feature_level_4) {
+TEST_F(Planning, the_factor_is_3_or_5_for_the_whole_cluster) {
   for (const std::size_t factor : {0U, 1U, 4U, 7U}) EXPECT_EQ(set_factor(factor), Code::invalid_config);
   const SettingsChange three{.changes = {{.key = std::string(kReplicationFactorKey), .value = "3"}}};
   EXPECT_EQ(submit(ConfigureOwner{settings_owner(node(1)), three}), Code::invalid_config);
-  level = FeatureLevel(3);
-  EXPECT_EQ(set_factor(3), Code::invalid_config);
-  level = kLevelOfPlacements;
   EXPECT_EQ(set_factor(3), Code::none);
   EXPECT_EQ(submit(ConfigureOwner{settings_of_all_nodes(), {.replaces_all = true}}), Code::none);
   EXPECT_EQ(catalog.settings_of(settings_of_all_nodes()), (Settings{{"default.replication.factor", "3"}}));

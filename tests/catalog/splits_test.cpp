@@ -25,11 +25,11 @@ class Splits : public testing::Test {
   }
 
   void apply(const CatalogCommand& command) { catalog_.apply(catalog_.applied().next(), encode(command)); }
-  Code submit(CatalogRequest::Asked asked, FeatureLevel level = kLevelOfPlacements) {
+  Code submit(CatalogRequest::Asked asked) {
     CatalogRequest request{.asked = std::move(asked)};
     ValidationContext context{.options = options_,
                               .file_options = options_,
-                              .level = level,
+                              .level = kFeatureLevelMin,
                               .groups_in_use = {kCatalogGroup, kParent},
                               .reports = [this] { return reports_; },
                               .prng = prng_};
@@ -82,8 +82,7 @@ TEST_F(Splits, named_topics_pass_as_a_whole) {
   EXPECT_EQ(count_in("b", kChild), 0);
 }
 
-TEST_F(Splits, a_split_needs_feature_level_4_and_working_replicas) {
-  EXPECT_EQ(submit(SplitRaftGroup{kParent, kChild}, FeatureLevel(3)), Code::policy_violation);
+TEST_F(Splits, a_split_needs_working_replicas) {
   EXPECT_EQ(submit(SplitRaftGroup{RaftGroupId(7), kChild}), Code::resource_not_found);
   EXPECT_EQ(submit(SplitRaftGroup{kCatalogGroup, kChild}), Code::not_enough_replicas);  // no leader
   reports_[NodeId(3)].data_disk = {.total_bytes = 4096 * kMiB, .free_bytes = 100 * kMiB};

@@ -23,10 +23,10 @@ struct Homes : testing::Test {
     homes.on_report(home.node, payload);
   }
   // By node, the last part of where it lives.
-  std::string settled(FeatureLevel level = kFeatureLevelMax) {
+  std::string settled() {
     NodeList after = list;
     rejected.clear();
-    for (const auto& each : homes.settle(after, level, [&](NodeId node) { return here.contains(node); }))
+    for (const auto& each : homes.settle(after, [&](NodeId node) { return here.contains(node); }))
       rejected += std::to_string(each.node.value()) + ": " + each.why + "; ";
     std::string text;
     for (const NodeRecord& node : after.nodes) text += node.host.substr(7) + " ";
@@ -89,7 +89,6 @@ TEST_F(Homes, nobody_can_connect_to_every_address_and_old_nodes_know_no_names) {
   NodeRecord named = living(2, 7);
   named.peer_host = "events-2";
   notify(named);
-  EXPECT_EQ(settled(kFeatureLevelFirst), "1 2 3 ");
   EXPECT_EQ(settled(), "1 7 3 ");
 }
 

@@ -393,24 +393,18 @@ TEST(ConsumerFailover, members_on_their_way_go_on_with_the_next_leader) {
   EXPECT_EQ(merged(a.owned, b.owned).size(), 4U);
 }
 
-TEST(ConsumerState, is_saved_with_its_groups_and_without_them_as_release_0_1_0_reads_it) {
+TEST(ConsumerState, is_saved_with_its_groups) {
   ConsumerWorld world;
-  std::vector<std::byte> saved;
   (void)world.commit("plain", -1, "", {{0, 1}});
-  world.coordinator.save(saved);
-  EXPECT_EQ(load_le<std::uint32_t>(saved.data()), 1U);
   Consumer a{.id = "a", .instance = "one", .topics = {"orders", "b"}, .pattern = "x.*", .assignor = "range"};
   world.calm({&a});
-  saved.clear();
-  world.coordinator.save(saved);
-  EXPECT_EQ(load_le<std::uint32_t>(saved.data()), 2U);
+  const std::vector<std::byte> saved = saved_state(world.coordinator);
   State loaded;
   ASSERT_TRUE(loaded.load(saved).has_value());
   EXPECT_EQ(loaded.find("g")->consumers, world.coordinator.state().find("g")->consumers);
   EXPECT_EQ(loaded.find("g")->consumers.at("a").assigned, a.owned);
   EXPECT_EQ(loaded.bytes(), world.coordinator.state().bytes());
-  std::vector<std::byte> again;
-  loaded.save(again);
+  const std::vector<std::byte> again = saved_state(loaded);
   EXPECT_EQ(saved, again);
 }
 

@@ -1,4 +1,5 @@
 // Offsets: who may commit them, how long they live, how they end.
+#include "esc/base/fields.h"
 #include "world.h"
 
 namespace esc::coord::test {
@@ -244,29 +245,63 @@ TEST(State, survives_a_checkpoint_byte_for_byte) {
   const auto ids = world.stable_group("g", 3);
   (void)world.commit("g", 1, ids[0], {{0, 1}, {5, 9}});
   (void)world.join("static", {.instance = "one"});
-  std::vector<std::byte> saved;
-  world.coordinator.save(saved);
+  const std::vector<std::byte> saved = saved_state(world.coordinator);
   State loaded;
   ASSERT_TRUE(loaded.load(saved).has_value());
-  std::vector<std::byte> again;
-  loaded.save(again);
-  EXPECT_EQ(saved, again);
+  EXPECT_EQ(saved, saved_state(loaded));
   EXPECT_EQ(loaded.bytes(), world.coordinator.state().bytes());
   // What is replayed above the checkpoint has been seen.
   loaded.apply(Index(1), world.wall_ms, world.log[0]);
-  again.clear();
-  loaded.save(again);
-  EXPECT_EQ(saved, again);
+  EXPECT_EQ(saved, saved_state(loaded));
 }
 
 TEST(State, of_a_damaged_checkpoint_is_refused) {
   World world;
   (void)world.stable_group("g", 2);
-  std::vector<std::byte> saved;
-  world.coordinator.save(saved);
+  const std::vector<std::byte> saved = saved_state(world.coordinator);
+  const std::size_t header_bytes = saved_state(State()).size();  // the header has no group count
   for (std::size_t bytes = 0; bytes < saved.size(); ++bytes) {
     State loaded;
-    EXPECT_FALSE(loaded.load(ByteView(saved).first(bytes)).has_value()) << bytes;
+    EXPECT_EQ(loaded.load(ByteView(saved).first(bytes)).has_value(), bytes == header_bytes) << bytes;
+  }
+}
+
+// Returns a state of version 1, 2 or 3, in which group "g" has committed offset 5 of partition 2 of "t".
+std::vector<std::byte> old_state(std::uint32_t version) {
+  using std::int32_t, std::int64_t, std::string, std::uint32_t, std::uint64_t;
+  std::vector<std::byte> bytes;
+  ByteWriter writer(bytes);
+  const auto write = [&writer](const auto&... fields) { (write_fields(writer, fields), ...); };
+  const wire::Uuid topic_id;
+  write(version, Index(9), int64_t{1000}, uint32_t{1});
+  write(string("g"), int32_t{4}, string("consumer"), string(), string(), int64_t{900}, uint32_t{0});
+  if (version >= 2) write(true, uint64_t{6}, uint32_t{0});
+  write(uint32_t{1}, string("t"), topic_id.bytes, uint64_t{6}, uint32_t{1});
+  write(int32_t{2}, int64_t{5}, int32_t{3}, int64_t{950}, string("note"));
+  if (version < 3) return bytes;
+  write(uint32_t{1}, string("g"), string("t"), int32_t{2}, int64_t{7});  // a staged offset of producer 7
+  write(topic_id.bytes, uint64_t{6}, int64_t{8}, int32_t{3}, string(), Index(8));
+  return bytes;
+}
+
+TEST(State, loads_versions_1_to_3) {
+  for (std::uint32_t version = 1; version <= 3; ++version) {
+    SCOPED_TRACE(version);
+    const std::vector<std::byte> saved = old_state(version);
+    State loaded;
+    for (std::size_t bytes = 0; bytes < saved.size(); ++bytes)
+      EXPECT_FALSE(loaded.load(ByteView(saved).first(bytes)).has_value()) << bytes;
+    ASSERT_TRUE(loaded.load(saved).has_value());
+    EXPECT_EQ(loaded.applied(), Index(9));
+    const StoredGroup& group = loaded.groups().at("g");
+    EXPECT_EQ(group.generation, 4);
+    EXPECT_EQ(group.assigned_here, version >= 2);
+    const CommittedOffset& offset = group.topics.at("t").partitions.at(2);
+    EXPECT_EQ(std::tie(offset.offset, offset.leader_epoch, offset.committed_ms, offset.metadata),
+              std::tuple(5, 3, 950, std::string("note")));
+    EXPECT_EQ(loaded.is_staged("g", "t", 2), version == 3);
+    loaded.end_transaction(Index(10), 1001, 7, true);
+    EXPECT_EQ(loaded.find("g")->topics.at("t").partitions.at(2).offset, version == 3 ? 8 : 5);
   }
 }
 

@@ -119,11 +119,8 @@ struct RandomConsumerGroup {
       wanted += static_cast<std::size_t>(world.topics.topics["payments"].partitions);
     EXPECT_EQ(owned.size(), wanted) << "not everything is assigned";
     EXPECT_EQ(world.phase("g"), Phase::stable);
-    std::vector<std::byte> here;
-    std::vector<std::byte> there;
-    world.coordinator.save(here);
-    world.replay().save(there);
-    EXPECT_EQ(here, there) << "the state is not what the log says";
+    EXPECT_EQ(saved_state(world.coordinator), saved_state(world.replay()))
+        << "the state is not what the log says";
   }
 
   Prng prng;

@@ -170,11 +170,8 @@ struct Random {
     world.coordinator.lost_leadership();
     world.collect();
     for (const Token token : tokens) EXPECT_TRUE(world.answered(token)) << "never answered";
-    std::vector<std::byte> here;
-    std::vector<std::byte> there;
-    world.coordinator.save(here);
-    world.replay().save(there);
-    EXPECT_EQ(here, there) << "the state is not what the log says";
+    EXPECT_EQ(saved_state(world.coordinator), saved_state(world.replay()))
+        << "the state is not what the log says";
   }
 
   Prng prng;

@@ -42,8 +42,7 @@ TEST(SavedChanges, rebuild_the_consumer_groups_as_they_were_when_the_checkpoint_
     for (std::uint64_t i = prng.below(20); i > 0; --i) apply_random_command(state, prng);
     const bool everything = round % 20 == 0;
     if (everything) records.bytes().clear();
-    std::vector<std::byte> expected;
-    state.save(expected);
+    const std::vector<std::byte> expected = saved_state(State(state));
     state.begin_saving(records, everything);
     do {
       apply_random_command(state, prng);
@@ -51,8 +50,7 @@ TEST(SavedChanges, rebuild_the_consumer_groups_as_they_were_when_the_checkpoint_
     } while (!state.save_some());
     State loaded;
     ASSERT_TRUE(loaded.load(newest_values(records.bytes())).has_value()) << "round " << round;
-    std::vector<std::byte> rebuilt;
-    loaded.save(rebuilt);
+    const std::vector<std::byte> rebuilt = saved_state(loaded);
     ASSERT_EQ(rebuilt, expected) << "round " << round;
   }
 }

@@ -1,4 +1,5 @@
 // Offsets in transactions count when these commit, and never replace newer ones.
+#include "state_values.h"
 #include "world.h"
 
 namespace esc::coord::test {
@@ -23,8 +24,7 @@ class StagedOffsets : public ::testing::Test {
 
 TEST_F(StagedOffsets, count_at_the_commit_also_after_a_checkpoint) {
   commit(5, 7);
-  std::vector<std::byte> saved;
-  state.save(saved);
+  const std::vector<std::byte> saved = saved_state(state);
   const std::uint64_t bytes = state.bytes();
   ASSERT_TRUE(state.load(saved).has_value());
   EXPECT_EQ(state.bytes(), bytes);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "esc/coord/coordinator.h"
+#include "state_values.h"
 
 namespace esc::coord::test {
 
@@ -83,8 +84,7 @@ struct World {
     collect();
     log.resize(committed);
     times.resize(committed);
-    std::vector<std::byte> saved;
-    coordinator.save(saved);
+    const std::vector<std::byte> saved = saved_state(coordinator);
     coordinator = Coordinator(options_, topics_);
     ASSERT_TRUE(coordinator.load(saved).has_value());
     at_now().became_leader();

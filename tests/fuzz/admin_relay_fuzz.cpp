@@ -21,7 +21,6 @@ struct Node : peer::test::RpcNode {
   bool replied = false;
   AdminRelay relay{rpc,
                    {.links_to = [](NodeId) { return LinkSet{.node_link = true}; },
-                    .sure = [](NodeId) { return false; },
                     .apply_change = [](AdminCall&) {},
                     .reply = [this](AdminCall&) { replied = true; }}};
 
@@ -61,12 +60,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   other.ask(*again);
   require(other.sent.at(0).payload == first);
   asker.respond_to(asker.sent.at(0), outcomes);
-  // What can be done twice is asked again when the other node does not lead any more; all else is settled.
-  const bool none = std::ranges::none_of(call->admin_requests, &catalog::CatalogRequest::settled);
+  // A request that got NOT_CONTROLLER stays open for the next leader. The call ends once all are settled.
   const bool all = std::ranges::all_of(call->admin_requests, &catalog::CatalogRequest::settled);
-  require(none || std::ranges::all_of(call->admin_requests, [](const catalog::CatalogRequest& admin_request) {
-            return admin_request.settled || admin_request.repeatable();
-          }));
   asker.turn();
   require(!all || asker.replied);
   return 0;

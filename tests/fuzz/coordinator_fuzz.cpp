@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "../state_values.h"
 #include "esc/coord/state.h"
 
 namespace esc::coord {
@@ -25,13 +26,11 @@ ByteView next_block(ByteView& rest) {
   return block;
 }
 
-void round_trip(const State& state) {
-  std::vector<std::byte> saved;
-  state.save(saved);
+void round_trip(State& state) {
+  const std::vector<std::byte> saved = saved_state(state);
   State again;
   require(again.load(saved).has_value());
-  std::vector<std::byte> twice;
-  again.save(twice);
+  const std::vector<std::byte> twice = saved_state(again);
   require(saved == twice);
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Writes what nodes tell each other, as docs/formats/peer.md has it: tests/fuzz/corpus/admin_relay_fuzz, orders and outcomes
-(services 67, 68); in_sync_fuzz, who is in sync (service 69)."""
+(services 67, 68), and the corpora of node_report_fuzz and catalog_transfer_fuzz."""
 
 import pathlib
 import struct
@@ -54,8 +54,6 @@ def in_sync(*nodes):
     return struct.pack("<I", len(nodes)) + b"".join(struct.pack("<I", node) for node in nodes)
 
 
-IN_SYNC = {"one": in_sync(2), "three": in_sync(1, 2, 3), "descending": in_sync(2, 1), "cut": in_sync(1, 2)[:-1], "nobody": in_sync()}
-
 NODE_REPORTS = {
     "empty": bytes(68),
     "leader": struct.pack("<q4QIB", 1, 100, 50, 0, 0, 1, 7) + struct.pack("<IIIQQ", 1, 2, 0, 9, 4096)
@@ -70,7 +68,7 @@ CATALOG_TRANSFERS = {
 }
 
 if __name__ == "__main__":
-    for target, cases in (("admin_relay_fuzz", CASES), ("in_sync_fuzz", IN_SYNC), ("node_report_fuzz", NODE_REPORTS),
+    for target, cases in (("admin_relay_fuzz", CASES), ("node_report_fuzz", NODE_REPORTS),
                           ("catalog_transfer_fuzz", CATALOG_TRANSFERS)):
         directory = pathlib.Path(__file__).parent / "corpus" / target
         directory.mkdir(parents=True, exist_ok=True)

@@ -15,7 +15,6 @@ if get_option('fuzz')
     'decode_fuzz': 'search',
     'event_id_fuzz': 'wire',
     'filter_fuzz': 'search',
-    'in_sync_fuzz': ['broker', 'broker/cluster/in_sync_message.cpp'],
     'json_fuzz': 'json',
     'lane_fuzz': 'peer',
     'leader_call_fuzz': ['broker', 'broker/transactions/pending_abort.cpp'],

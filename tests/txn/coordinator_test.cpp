@@ -2,6 +2,7 @@
 #include "esc/txn/coordinator.h"
 
 #include <gtest/gtest.h>
+#include "state_values.h"
 
 namespace esc::txn {
 namespace {
@@ -23,7 +24,7 @@ class Coordinating : public ::testing::Test {
     if (coordinator) {
       coordinator->lost_leadership();
       take();
-      coordinator->save(saved);
+      saved = saved_state(*coordinator);
     }
     coordinator.emplace(options, kHome, [this] { return has_ids ? std::optional(next_id++) : std::nullopt; });
     ASSERT_TRUE(coordinator->load(saved).has_value());
@@ -375,8 +376,7 @@ TEST(TransactionalIds, bytes_that_make_no_sense_change_nothing) {
   for (std::size_t size = 1; size < command.size(); ++size)
     EXPECT_FALSE(state.apply(Index(1), 0, ByteView(command).first(size)));
   ASSERT_TRUE(state.apply(Index(1), 0, command));
-  std::vector<std::byte> saved;
-  state.save(saved);
+  const std::vector<std::byte> saved = saved_state(state);
   EXPECT_FALSE(state.load(ByteView(saved).first(saved.size() - 1)).has_value());
   EXPECT_EQ(state.find(std::int64_t{1})->id, "id");
 }

@@ -56,16 +56,15 @@ class CoreContext {
   [[nodiscard]] const ClusterView& cluster() const { return cluster_; }
   // Returns the highest replication factor that a new topic can get.
   [[nodiscard]] std::size_t replication_factor() const;
-  // These four update the replica::CatalogState of the core's Raft groups.
+  // These five update the replica::CatalogState of the core's Raft groups.
+  void set_level(FeatureLevel level);
   void set_catalog_current(bool current);
   void set_catalog_fence(Fence fence);
   void set_lease_until(Nanos until);
   void set_node_states(const std::vector<replica::CatalogState::Node>& nodes);
   // Returns true if audit entries are written to kAuditTopic. Only then is that topic protected from clients.
   // Otherwise a topic with that name is an ordinary topic.
-  [[nodiscard]] bool has_audit_topic() const {
-    return options_.audit_topic && cluster_.level() >= FeatureLevel(3);
-  }
+  [[nodiscard]] bool has_audit_topic() const { return options_.audit_topic; }
 
   // Returns true if this node needs up-to-date users and ACLs to serve clients.
   [[nodiscard]] bool is_secured() const;

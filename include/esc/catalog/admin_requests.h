@@ -82,7 +82,7 @@ struct RaiseRaftGroupCount {
   bool operator==(const RaiseRaftGroupCount&) const = default;
 };
 
-// Moves the replicas of a Raft group, or redirects its move. Needs feature level 4.
+// Moves the replicas of a Raft group, or redirects its move.
 struct MoveReplicas {
   static constexpr bool kRepeatable = true;
   RaftGroupId group{};
@@ -93,7 +93,7 @@ struct MoveReplicas {
   static void describe(auto& fields, auto& self) { fields(self.group, self.nodes); }
 };
 
-// Passes partitions of a Raft group to a new one. Needs feature level 4.
+// Passes partitions of a Raft group to a new one.
 struct SplitRaftGroup {
   static constexpr bool kRepeatable = true;
   RaftGroupId parent{};
@@ -110,7 +110,7 @@ struct SplitRaftGroup {
 // The new value of a user's flag. `as_it_is` keeps the current value, which is `no` for a new user.
 enum class FlagChange : std::int8_t { as_it_is = -1, no = 0, yes = 1 };
 
-// Creates or changes a user. User, ACL and quota requests need feature level 3.
+// Creates or changes a user.
 struct ChangeUser {
   static constexpr bool kRepeatable = false;
   enum class Existing : std::uint8_t { optional, required, rejected };
@@ -121,8 +121,8 @@ struct ChangeUser {
   std::vector<auth::Credential> credentials{};  // each replaces the credential of its SCRAM mechanism
   std::vector<auth::Hash> removed{};            // mechanisms to remove, which the user must have
   WallMs former_until = 0;                      // when the old passwords expire; 0 for immediately
-  // The next two fields change the user's membership in user groups and need feature level 4. describe()
-  // omits them, and admin_codec.cpp encodes them separately.
+  // The next two fields change the user's membership in user groups. describe() omits them, and
+  // admin_codec.cpp encodes them separately.
   std::vector<std::string> groups_removed{};  // applied before `groups_added`
   std::vector<std::string> groups_added{};
   [[nodiscard]] bool changes_groups() const { return !groups_removed.empty() || !groups_added.empty(); }
@@ -165,7 +165,7 @@ struct ChangeQuota {
   static void describe(auto& fields, auto& self) { fields(self.entity, self.changes); }
 };
 
-// Logs a user out of the console. Needs feature level 4.
+// Logs a user out of the console.
 struct EndSession {
   static constexpr bool kRepeatable = true;
   std::string user{};
@@ -174,7 +174,7 @@ struct EndSession {
   static void describe(auto& fields, auto& self) { fields(self.user, self.session); }
 };
 
-// wire::AlterMirrorRequest describes the fields. Needs feature level 4.
+// wire::AlterMirrorRequest describes the fields.
 struct ChangeMirror {
   static constexpr bool kRepeatable = true;
   wire::MirrorAction action{};

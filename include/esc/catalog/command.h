@@ -207,59 +207,58 @@ struct SetNodes {
   static void describe(auto& fields, auto& self) { fields(self.nodes); }
 };
 
-// Replaces the leader preference of one Raft group. Requires feature level 2.
+// Replaces the leader preference of one Raft group.
 struct SetLeaderPreference {
   LeaderPreference order;
   static void describe(auto& fields, auto& self) { fields(self.order); }
 };
 
-// Replaces all dynamic settings of the owner. Requires feature level 2.
+// Replaces all dynamic settings of the owner.
 struct SetSettings {
   SettingsOwner owner;
   Settings settings;
   static void describe(auto& fields, auto& self) { fields(self.owner, self.settings); }
 };
 
-// Requires feature level 2.
 struct SetRaftGroupCount {
   RaftGroupCount count;
   static void describe(auto& fields, auto& self) { fields(self.count); }
 };
 
-// Creates or replaces a user. Requires feature level 3.
+// Creates or replaces a user without origin and user groups. Only the WAL of feature level 3 has this
+// command.
 struct SetUser {
   User user;
   static void describe(auto& fields, auto& self) { fields(self.user); }
 };
 
-// Requires feature level 3.
 struct DeleteUser {
   std::string name;
   static void describe(auto& fields, auto& self) { fields(self.name); }
 };
 
-// Removes and adds ACLs atomically. Requires feature level 3.
+// Removes and adds ACLs atomically.
 struct ChangeAcls {
   std::vector<auth::Acl> removed;  // applied before `added`
   std::vector<auth::Acl> added;
   static void describe(auto& fields, auto& self) { fields(self.removed, self.added); }
 };
 
-// Replaces all quotas of the entity, or removes them if `values` is empty. Requires feature level 3.
+// Replaces all quotas of the entity, or removes them if `values` is empty.
 struct SetQuota {
   QuotaEntity entity;
   QuotaValues values;
   static void describe(auto& fields, auto& self) { fields(self.entity, self.values); }
 };
 
-// Used instead of SetUser at feature level 4 and above.
+// Creates or replaces a user.
 struct SetUserOfLevel4 {
   User user;
   static void describe(auto& fields, auto& self) { fields(self.user, self.user.origin, self.user.groups); }
 };
 
 // Replaces the Logouts of one user, who may have a local account or authenticate with a token. Also drops the
-// Logouts that are obsolete according to `expired_before`. Requires feature level 4.
+// Logouts that are obsolete according to `expired_before`.
 struct SetLogouts {
   std::string user;
   Logouts logouts;
@@ -267,7 +266,7 @@ struct SetLogouts {
   static void describe(auto& fields, auto& self) { fields(self.user, self.logouts, self.expired_before); }
 };
 
-// Begins or redirects the move of a Raft group, and removes its leader preference. Requires feature level 4.
+// Begins or redirects the move of a Raft group, and removes its leader preference.
 struct BeginMove {
   RaftGroupId group;
   std::vector<NodeId> nodes;  // this field and the following ones are as in Placement
@@ -281,7 +280,6 @@ struct BeginMove {
 };
 
 // Records the members under the placement of the index `since`, unless another placement has replaced it.
-// Requires feature level 4.
 struct SettleMembers {
   RaftGroupId group;
   Index since;
@@ -292,7 +290,7 @@ struct SettleMembers {
   }
 };
 
-// Adds a Raft group on the nodes of the parent. Requires feature level 4.
+// Adds a Raft group on the nodes of the parent.
 struct BeginSplit {
   Split split;
   RaftGroupCount count;  // including the child
@@ -300,14 +298,14 @@ struct BeginSplit {
   static void describe(auto& fields, auto& self) { fields(self.split, self.count); }
 };
 
-// Assigns the partitions of the split to its child. Requires feature level 4.
+// Assigns the partitions of the split to its child.
 struct FinishSplit {
   RaftGroupId child;
 
   static void describe(auto& fields, auto& self) { fields(self.child); }
 };
 
-// Replaces Catalog::draining(). Requires feature level 4.
+// Replaces Catalog::draining().
 struct SetDraining {
   std::vector<NodeId> nodes;
 

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <vector>
 
-#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
 #include "esc/base/name_patterns.h"
 #include "esc/base/topic_id.h"
@@ -16,10 +15,7 @@
 
 namespace esc::catalog {
 
-inline constexpr FeatureLevel kLevelOfMirrors{4};
 inline constexpr std::int64_t kPromotionGapMax = 100'000'000'000;
-inline constexpr std::string_view kMirrorsNeedLevel =
-    "mirrors need feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize";
 
 // wire::MirrorDefinition describes the fields.
 struct Mirror {

@@ -16,8 +16,6 @@ namespace esc::catalog {
 
 inline constexpr std::size_t kReplicasMin = 3;
 inline constexpr std::size_t kReplicasMax = 7;
-inline constexpr std::string_view kMovesNeedLevel =
-    "moving replicas needs feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize";
 
 // The current report of each reachable node, including the local one.
 using ClusterReports = std::map<NodeId, NodeReport>;

@@ -12,7 +12,7 @@
 
 namespace esc::catalog {
 
-// These dynamic settings apply to the whole cluster and need feature level 4.
+// These dynamic settings apply to the whole cluster.
 inline constexpr std::string_view kReplicationFactorKey = "default.replication.factor";
 inline constexpr std::string_view kBalanceKey = "balance";
 inline constexpr std::string_view kBalanceDelayKey = "balance.delay.ms";

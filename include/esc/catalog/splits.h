@@ -5,10 +5,6 @@
 
 namespace esc::catalog {
 
-inline constexpr std::string_view kSplitsNeedLevel =
-    "splitting a Raft group needs feature level 4: upgrade all nodes, then run esctl cluster upgrade "
-    "--finalize";
-
 // A replica applies no deletion while it writes the checkpoint of a split, so it must not run out of space.
 inline constexpr std::uint64_t kSplitFreeBytesMin = 512 * kMiB;
 

@@ -1,15 +1,11 @@
 // Pure functions that apply admin requests to a user's credentials, user groups and console sessions.
 #pragma once
 
-#include "esc/base/feature_level.h"
 #include "esc/catalog/admin_requests.h"
 #include "esc/catalog/node_options.h"
 
 namespace esc::catalog {
 
-inline constexpr FeatureLevel kLevelOfCredentialOrigins{4};
-inline constexpr FeatureLevel kLevelOfLogouts{4};
-inline constexpr FeatureLevel kLevelOfUserGroups{4};
 // The maximum number of logouts stored per user. A logout marks a console session as ended before its expiry
 // time.
 inline constexpr std::size_t kLogoutsMax = 256;

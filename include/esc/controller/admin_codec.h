@@ -5,16 +5,11 @@
 #include <optional>
 
 #include "esc/base/byte_codec.h"
-#include "esc/base/feature_level.h"
 #include "esc/catalog/admin_requests.h"
 
 namespace esc::controller {
 
 inline constexpr std::size_t kAdminRequestsMax = 1000;  // per message
-// If a node supports this feature level, it reports how far it has applied the catalog. If such a node
-// rejects a forwarded change with NOT_CONTROLLER (41), that attempt can never be committed, so the sender may
-// safely retry it.
-inline constexpr FeatureLevel kLevelOfCatalogProgress{2};
 
 void encode(const catalog::CatalogRequest::Asked& asked, ByteWriter& writer);
 // Decodes an admin request. Returns nullopt if it is malformed or of a kind that only a later release

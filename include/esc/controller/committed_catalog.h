@@ -6,7 +6,6 @@
 #pragma once
 
 #include <optional>
-#include <vector>
 
 #include "esc/catalog/catalog.h"
 #include "esc/catalog/feed.h"
@@ -25,7 +24,6 @@ class CommittedCatalog final : public replica::StateMachine {
   }
   // Writes the whole catalog as one record, unless it is unchanged and `everything` is false.
   void begin_saving(StateRecords& out, bool everything) override;
-  void save(std::vector<std::byte>& out) const override { state().save(out); }
   [[nodiscard]] Status load(ByteView saved) override { return catalog_.load(saved); }
 
   // Implements catalog::Feed::next().

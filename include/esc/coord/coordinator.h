@@ -61,7 +61,6 @@ class Coordinator {
   // command comes from a later release.
   bool committed(Index index, WallMs timestamp, ByteView command);
   void end_transaction(Index index, WallMs timestamp, std::int64_t producer, bool committed);
-  void save(std::vector<std::byte>& out) const;
   void begin_saving(StateRecords& out, bool everything);
   [[nodiscard]] bool save_some();
   // Replaces the state with a saved one. Call it only at startup or on a follower.

@@ -78,6 +78,9 @@ struct CommittedOffset {
   std::int32_t leader_epoch = -1;
   std::string metadata;
   std::int64_t committed_ms = 0;  // log time
+  static void describe(auto& fields, auto& self) {
+    fields(self.offset, self.leader_epoch, self.committed_ms, self.metadata);
+  }
 };
 
 struct TopicOffsets {
@@ -90,6 +93,7 @@ struct TopicOffsets {
 struct CopyMark {
   std::uint64_t mirror = 0;  // 0 if no mirror has created the group, or a client has changed it since
   std::uint64_t round = 0;
+  static void describe(auto& fields, auto& self) { fields(self.mirror, self.round); }
 };
 
 struct StoredGroup {
@@ -178,7 +182,6 @@ class State {
   // the entry that ends the transaction. That entry is in the same Raft log as the commands.
   void end_transaction(Index index, WallMs timestamp, std::int64_t producer, bool committed);
 
-  void save(std::vector<std::byte>& out) const;
   // Starts to save the state to `out` as key-value pairs (see MapSaver). Calls to save_some() continue the
   // save in small steps. To restore the state, concatenate the values in key order and pass the result to
   // load().
@@ -205,12 +208,19 @@ class State {
     [[nodiscard]] bool is(std::string_view its_group, std::string_view its_topic, std::int32_t index) const {
       return group == its_group && topic == its_topic && partition == index;
     }
+    static void describe(auto& fields, auto& self) {
+      fields(self.group, self.topic, self.partition, self.producer);
+    }
   };
   struct StagedOffset {
     wire::Uuid topic_id;
     std::uint64_t known_at = 0;
     CommittedOffset value;
     Index index;
+    static void describe(auto& fields, auto& self) {
+      fields(self.topic_id.bytes, self.known_at, self.value.offset, self.value.leader_epoch,
+             self.value.metadata, self.index);
+    }
   };
   using Staged = std::map<StagedName, StagedOffset>;
 
@@ -239,7 +249,6 @@ class State {
   Staged::iterator drop_staged(Staged::iterator staged);
   void drop_staged_before(Index index, const std::string& group, const std::string& topic,
                           std::int32_t partition);
-  void save_staged(ByteWriter& writer) const;
   void load_staged(ByteReader& reader);
 
   std::map<std::string, StoredGroup, std::less<>> groups_;

@@ -104,7 +104,6 @@ class Coordinator {
   // Applies a committed command. Every replica calls this function, also when it replays the WAL. Returns
   // false and changes nothing if the command has the format of a later release.
   bool committed(Index index, WallMs timestamp, ByteView command);
-  void save(std::vector<std::byte>& out) const { state_.save(out); }
   void begin_saving(StateRecords& out, bool everything) { state_.begin_saving(out, everything); }
   [[nodiscard]] bool save_some() { return state_.save_some(); }
   [[nodiscard]] Status load(ByteView state) { return state_.load(state); }

@@ -17,7 +17,6 @@
 #include <string_view>
 #include <vector>
 
-#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
 #include "esc/dedup/id.h"
@@ -25,7 +24,6 @@
 
 namespace esc::txn {
 
-inline constexpr FeatureLevel kSince{3};  // the feature level that transactions require
 // The interval at which `join` and `end` messages are resent until a response arrives.
 inline constexpr Nanos kTxnResendInterval = 100 * kMillisecond;
 // The longest time that a request waits for the previous transaction to finish.
@@ -93,7 +91,7 @@ struct Message {
   std::vector<PartitionId> partitions{};
   // In a `join` message, the Raft groups from which the participant descends by splits. In a `confirm`
   // message, the participant's child while the split is unfinished. describe() omits the field, because it
-  // needs feature level 4.
+  // is encoded separately.
   std::vector<RaftGroupId> relatives{};
 
   [[nodiscard]] bool is_for_coordinator() const {

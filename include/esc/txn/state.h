@@ -69,8 +69,6 @@ class State {
   // Applies a command. An empty command has no effect. Returns false and changes nothing if the command comes
   // from a later release.
   bool apply(Index index, WallMs timestamp, ByteView command);
-  // Appends the state to `out`. Appends nothing if no command has been applied.
-  void save(std::vector<std::byte>& out) const;
   // Starts saving the state to `out` as key-value pairs (see MapSaver). save_some() continues the work in
   // steps. To restore the state, concatenate the values in key order and pass the result to load().
   void begin_saving(StateRecords& out, bool everything);

@@ -124,14 +124,14 @@ bool AdminRelay::advance(AdminCall& call, const View& view) {
 }
 
 // Returns true to stop waiting for the node that received the call. A deposed leader gets a grace period only
-// if its response is reliable (Hooks::sure) and some request is not idempotent.
+// if some request is not idempotent.
 bool AdminRelay::should_stop_waiting(AdminCall& call, const View& view) {
   if (hooks_.links_to(call.asked).lacks_any_of(call.links)) return true;
   if (call.asked == view.leader) return false;
   const auto may_repeat = [](const catalog::CatalogRequest& admin_request) {
     return admin_request.settled || admin_request.repeatable();
   };
-  if (!hooks_.sure(call.asked) || std::ranges::all_of(call.admin_requests, may_repeat)) return true;
+  if (std::ranges::all_of(call.admin_requests, may_repeat)) return true;
   if (call.last_word_until == 0) call.last_word_until = view.now + final_response_timeout(call);
   return view.now >= call.last_word_until;
 }
@@ -180,7 +180,6 @@ void AdminRelay::on_outcomes(AdminCall& call, ByteView payload) {
   while (!reader.failed() && !reader.at_end() && outcomes.size() < call.requested_changes)
     outcomes.push_back(controller::decode_outcome(reader));
   if (!reader.at_end() || outcomes.size() != call.requested_changes) return;  // the call will time out
-  const bool sure = hooks_.sure(call.asked);
   call.asked = NodeId(0);
   call.find_until = last_now_ + call.find_for;  // excludes the leader's processing time
   call.last_index = std::max(call.last_index, index);
@@ -189,8 +188,8 @@ void AdminRelay::on_outcomes(AdminCall& call, ByteView payload) {
     if (outcome == outcomes.end()) break;
     if (!open(admin_request)) continue;
     catalog::AdminOutcome& told = *outcome++;
-    // The node has lost leadership, so retry with the new leader.
-    if (told.code == wire::ErrorCode::not_controller && (sure || admin_request.repeatable())) {
+    // The node has lost leadership and will never apply the request, so retry with the new leader.
+    if (told.code == wire::ErrorCode::not_controller) {
       call.ask_at = last_now_ + kAskAgainAfter;
       continue;
     }

@@ -31,9 +31,6 @@ class AdminRelay {
   // Callbacks into the rest of the broker.
   struct Hooks {
     std::function<LinkSet(NodeId)> links_to;
-    // Returns true if NOT_CONTROLLER (41) from that node guarantees that a request will never be applied.
-    // Release 0.1.0 does not guarantee this.
-    std::function<bool(NodeId)> sure;
     std::function<void(AdminCall&)> apply_change;  // applies the call locally, if this node leads
     std::function<void(AdminCall&)> reply;         // called when all outcomes are final
   };

@@ -1,6 +1,5 @@
 #include "controller_client.h"
 
-#include "esc/controller/admin_codec.h"
 #include "esc/controller/controller.h"
 #include "esc/peer/services.h"
 
@@ -21,10 +20,6 @@ ControllerClient::ControllerClient(CoreContext& context, ServiceRouter& services
       lease_(context, services.rpc()),
       addresses_(context.options().own_record()),
       relay_(services.rpc(), {.links_to = [&services](NodeId node) { return services.links_to(node); },
-                              .sure =
-                                  [&services](NodeId node) {
-                                    return services.level_max(node) >= controller::kLevelOfCatalogProgress;
-                                  },
                               .apply_change = [this](AdminCall& call) { local_->submit(call); },
                               .reply = [this](AdminCall& call) { complete(call); }}) {}
 

@@ -145,7 +145,8 @@ void Reconciler::plan_topic(replica::RaftGroup& group, const TopicView& view, Ra
     replica::Partition* const partition = group.find(assignment.id);
     if (partition == nullptr && assignment.group != group.id()) continue;
     if (partition != nullptr) apply_to(view, *partition);
-    if (partition != nullptr && !has_mirror_state(group, *partition, mirror_state))
+    if (partition != nullptr &&
+        !has_mirror_state(*partition, partition->mirror_mark(group.term()), mirror_state))
       state.work.push_back({Work::Kind::mirror, {.id = assignment.id}, mirror_state});
     if (partition != nullptr ? partition->identity().rolling() == rules
                              : assignment.id <= group.partition_max())

@@ -17,7 +17,6 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr FeatureLevel kLevelOfAcls{3};
 // This many ACLs fit in one forwarded admin request, even with the longest names.
 constexpr std::size_t kAclsPerRequest = 300;
 // Bounds the ACL comparisons of one request, so that it does not block the core.
@@ -28,9 +27,6 @@ struct Obstacle {
   std::string_view message{};
 };
 
-constexpr Obstacle kTooEarly{
-    ErrorCode::security_disabled,
-    "ACLs need feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize"};
 constexpr Obstacle kOff{ErrorCode::security_disabled,
                         "ACLs are disabled (kafka.authorization is off); to manage them now, authenticate as "
                         "an administrator or use the admin socket (esctl --socket)"};
@@ -39,13 +35,9 @@ constexpr Obstacle kOnlyObserved{ErrorCode::cluster_authorization_failed,
 constexpr Obstacle kUnknownFilter{
     ErrorCode::invalid_request,
     "the filter has an unknown resource type, pattern type, operation or permission type"};
-constexpr std::string_view kAclTooEarly =
-    "an ACL with a CIDR range, for a user group or for Delete on the cluster needs feature level 4: upgrade "
-    "all nodes, then run esctl cluster upgrade --finalize";
 
 // Returns the reason, if any, why the client cannot use the ACL APIs.
 Obstacle obstacle(const CoreContext& context, const Request& request) {
-  if (context.cluster().level() < kLevelOfAcls) return kTooEarly;
   const bool off = context.options().authorization == catalog::AuthorizationMode::off;
   return off && !request.client().administrator ? kOff : Obstacle{};
 }
@@ -242,7 +234,6 @@ void handle_create_acls(Broker& broker, Request& request) {
     return broker.request_manager().protocol_error(request, "no memory for the response");
   auto call = std::make_unique<AdminCall>(request, &respond_to_creations);
   const Obstacle rejection = obstacle_to_changes(broker.context(), request);
-  const bool takes_all = broker.context().cluster().level() >= kLevelOfAllAcls;
   for (std::size_t i = 0; i < count; ++i) {
     admin_requests[i] = kNotAsked;
     if (rejection.code != ErrorCode::none) {
@@ -250,13 +241,8 @@ void handle_create_acls(Broker& broker, Request& request) {
       continue;
     }
     auth::Acl acl = acl_of(asked->creations[i]);
-    if (const Status status = takes_all ? auth::check(acl) : auth::check_effective(acl); !status) {
+    if (const Status status = auth::check(acl); !status) {
       results[i] = {ErrorCode::invalid_request, request.memory.keep(status.error().message)};
-      continue;
-    }
-    if (!takes_all &&
-        (auth::has_host_range(acl) || auth::is_for_group(acl) || auth::is_cluster_delete(acl))) {
-      results[i] = {ErrorCode::unsupported_version, kAclTooEarly};
       continue;
     }
     const bool full =

@@ -18,17 +18,10 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr FeatureLevel kLevelOfQuotas{3};
-
 // --- changes ----------------------------------------------------------------------------------------------
 
 // Returns the reason why the client cannot change quotas, or the code NONE if it can.
 catalog::AdminOutcome obstacle_to_quotas(CoreContext& context, const Request& request) {
-  if (context.cluster().level() < kLevelOfQuotas) {
-    return {.code = ErrorCode::unsupported_version,
-            .message =
-                "quotas need feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize"};
-  }
   const ErrorCode rejection = Access(context, request).check_cluster(auth::Operation::alter_configs);
   if (rejection == ErrorCode::none) return {};
   return {.code = rejection, .message = std::string(kNotAuthorized)};

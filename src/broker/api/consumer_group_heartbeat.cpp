@@ -64,13 +64,6 @@ struct ConsumerHeartbeatCall final : CoordinatorCall {
   coord::Viewer viewer;
 
   void begin(coord::Coordinator& coordinator) override {
-    if (replica->level() < kConsumerGroupsSince) {
-      answer.code = wire::ErrorCode::unsupported_version;
-      answer.message =
-          "group.protocol=consumer needs feature level 2: upgrade all nodes, then run esctl cluster upgrade "
-          "--finalize";
-      return owner->finish(*this);
-    }
     const coord::JoinContext context{version, names.client_id, names.client_host, names.unique, viewer};
     coordinator.consumer_heartbeat(token(), *asked, context);
   }

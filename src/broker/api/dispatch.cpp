@@ -102,20 +102,15 @@ bool is_addressed_to_this_node(const CoreContext& context, const wire::ApiVersio
 void respond_to_api_versions(Broker& broker, Request& request, wire::ErrorCode code) {
   wire::ApiVersionsResponse response;
   response.error_code = code;
-  const FeatureLevel level = broker.context().cluster().level();
   std::vector<wire::ApiKey> keys;
   for (const ApiRules& api : kApiRules) {
-    const bool offered =
-        api.since <= level || (api.advertised_early && !broker.context().cluster().current());
-    if (static_cast<std::int16_t>(api.key) < kOwnKeysFrom && offered) keys.push_back(api.key);
+    if (static_cast<std::int16_t>(api.key) < kOwnKeysFrom) keys.push_back(api.key);
   }
   response.api_keys = wire::advertised_versions(keys, request.memory.arena());
-  if (level >= kConsumerGroupsSince) {
-    const std::size_t features = level >= txn::kSince ? 2 : 1;
-    response.supported_features = std::span(kSupported).first(features);
-    response.finalized_features = std::span(kFinalized).first(features);
-    response.finalized_features_epoch = level.value();
-  }
+  response.supported_features = kSupported;
+  response.finalized_features = kFinalized;
+  // A node that has just started may not know the cluster's feature level yet.
+  response.finalized_features_epoch = std::max(broker.context().cluster().level(), kFeatureLevelMin).value();
   broker.request_manager().respond(request, response);
 }
 

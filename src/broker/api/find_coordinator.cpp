@@ -52,13 +52,6 @@ void handle_find_coordinator(Broker& broker, Request& request) {
 namespace {
 
 Coordinator locate(CoreContext& context, const Request& request, std::int8_t key_type, std::string_view key) {
-  // This is a transactional producer's first step. Every client treats this error as fatal, and it is the
-  // only one for which the Java client and librdkafka show the message.
-  if (key_type == kKeyTypeTransaction && context.cluster().level() < txn::kSince) {
-    return reject(wire::ErrorCode::cluster_authorization_failed,
-                  "transactions are not supported until the cluster upgrade is finalized; run esctl cluster "
-                  "upgrade --finalize, or leave transactional.id unset");
-  }
   const bool of_group = key_type == kKeyTypeGroup;
   if (!of_group && key_type != kKeyTypeTransaction)
     return reject(wire::ErrorCode::invalid_request, "unknown key type");

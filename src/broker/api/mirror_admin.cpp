@@ -149,9 +149,6 @@ void handle_alter_mirror(Broker& broker, Request& request) {
         wire::ErrorCode::cluster_authorization_failed,
         "only an administrator may change mirrors; authenticate as an administrator, or use the admin "
         "socket on a node (admin.sock in data_dir)");
-  // The controller may run an earlier release, which cannot decode the request.
-  if (broker.context().cluster().level() < catalog::kLevelOfMirrors)
-    return reject(wire::ErrorCode::policy_violation, catalog::kMirrorsNeedLevel);
   if (request.frame_bytes > kMirrorRequestBytesMax)
     return reject(wire::ErrorCode::invalid_request, "the patterns exceed 256 KiB; combine names with '*'");
   auto call = std::make_unique<AdminCall>(request, [](Broker& origin, AdminCall& done) {

@@ -19,13 +19,9 @@ namespace {
 // Decodes the request. Responds with an error and returns null unless it comes from a node.
 template <class Asked, class Response>
 const Asked* decode_from_node(Broker& broker, Request& request) {
+  if (request.client().is_node()) return broker.request_manager().decode<Asked>(request);
   Response response;
-  if (!request.client().is_node())
-    response.error_code = wire::ErrorCode::cluster_authorization_failed;
-  else if (broker.context().cluster().level() < catalog::kLevelOfMirrors)
-    response.error_code = wire::ErrorCode::unsupported_version;
-  else
-    return broker.request_manager().decode<Asked>(request);
+  response.error_code = wire::ErrorCode::cluster_authorization_failed;
   broker.request_manager().respond(request, response);
   return nullptr;
 }

@@ -302,7 +302,8 @@ void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> 
   std::array<StatusResponse::Disk, 2> disks;
   response.disks = std::span(disks).first(describe_disks(options, total.disk, disks));
   describe_pace(total, response);
-  if (const std::string_view datagram_path = options.of_file("tuning.net.lane"); datagram_path != "off")
+  if (const std::string_view datagram_path = options.of_file("tuning.net.datagram_path");
+      datagram_path != "off")
     response.datagram_path = datagram_path;
   response.datagram_links = static_cast<std::int32_t>(total.datagram_links);
   const Access access(broker.context(), request);

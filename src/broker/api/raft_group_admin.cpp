@@ -1,7 +1,7 @@
 // Handles RaiseGroups, MoveReplicas and SplitRaftGroup, the escd extensions that add and move Raft groups.
 #include "../requests/respond.h"
 #include "client_call.h"
-#include "esc/catalog/splits.h"
+#include "esc/catalog/moves.h"
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/raise_groups.h"
 #include "esc/wire/api/split_raft_group.h"
@@ -35,16 +35,11 @@ void handle_raise_groups(Broker& broker, Request& request) {
 void handle_move_replicas(Broker& broker, Request& request) {
   const auto* asked = broker.request_manager().decode<wire::MoveReplicasRequest>(request);
   if (asked == nullptr) return;
-  const auto reject = [&](wire::ErrorCode code, wire::String message) {
-    broker.request_manager().respond(request, wire::MoveReplicasResponse{code, message});
-  };
-  // The controller may run an earlier release, which cannot decode the request.
-  if (broker.context().cluster().level() < kLevelOfPlacements)
-    return reject(wire::ErrorCode::policy_violation, catalog::kMovesNeedLevel);
   static_assert(catalog::kReplicasMax == raft::kVotersMax);
   if (asked->nodes.size() > catalog::kReplicasMax)
-    return reject(wire::ErrorCode::invalid_replica_assignment,
-                  "a Raft group can have at most seven replicas");
+    return broker.request_manager().respond(
+        request, wire::MoveReplicasResponse{wire::ErrorCode::invalid_replica_assignment,
+                                            "a Raft group can have at most seven replicas"});
   catalog::MoveReplicas move{.group = RaftGroupId(static_cast<std::uint32_t>(asked->raft_group))};
   for (const std::int32_t node : asked->nodes) move.nodes.emplace_back(static_cast<std::uint32_t>(node));
   submit_raft_group_change<wire::MoveReplicasResponse>(broker, request, std::move(move));
@@ -57,8 +52,6 @@ void handle_split_raft_group(Broker& broker, Request& request) {
   const auto reject = [&](wire::ErrorCode code, wire::String message) {
     broker.request_manager().respond(request, wire::SplitRaftGroupResponse{code, message});
   };
-  if (broker.context().cluster().level() < kLevelOfPlacements)
-    return reject(wire::ErrorCode::policy_violation, catalog::kSplitsNeedLevel);
   if (asked->topics.size() > kTopicsMax)
     return reject(wire::ErrorCode::invalid_request, "a split can name at most 40 topics; list fewer");
   catalog::SplitRaftGroup split{.parent = RaftGroupId(static_cast<std::uint32_t>(asked->parent)),

@@ -5,6 +5,7 @@
 #include "esc/catalog/node_settings.h"
 #include "esc/catalog/replication_factor.h"
 #include "esc/catalog/topic_keys.h"
+#include "esc/migration/setting_names.h"
 
 namespace esc::broker {
 namespace {
@@ -59,7 +60,7 @@ std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
   const BrokerOptions built_in;
   for (const catalog::NodeKey& key : catalog::node_keys()) {
     Setting& setting = all.emplace_back();
-    setting.key = key.name;
+    setting.key = migration::standard_setting_name(key.name);
     setting.type = key.type;
     setting.documentation = key.documentation;
     add_dynamic_layers(context, key.name, own, setting);
@@ -71,7 +72,7 @@ std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
       setting.layers.front().value = replicas;
       continue;
     }
-    setting.add_file(key.name, value_of(key, context.file_options()), value_of(key, built_in));
+    setting.add_file(setting.key, value_of(key, context.file_options()), value_of(key, built_in));
     if (!catalog::check_against_file(context.file_options(), key.name, setting.layers.front().value))
       std::ranges::stable_partition(setting.layers,
                                     [](const auto& each) { return each.source == Source::file; });
@@ -97,7 +98,7 @@ void add_dynamic_layers(const CoreContext& context, std::string_view name, bool 
   const catalog::Catalog& catalog = context.cluster().catalog();
   const auto add = [&](const catalog::SettingsOwner& owner, Source source) {
     if (const std::string* const value = catalog::find_setting(catalog.settings_of(owner), name))
-      setting.layers.push_back({std::string(name), *value, source});
+      setting.layers.push_back({std::string(migration::standard_setting_name(name)), *value, source});
   };
   if (own) add(catalog::settings_owner(context.options().node), Source::node);
   add(catalog::settings_of_all_nodes(), Source::all_nodes);

@@ -10,7 +10,6 @@
 #include "esc/wire/api/create_partitions.h"
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/delete_topics.h"
-#include "esc/wire/api/node_status.h"
 #include "handlers.h"
 #include "mutations.h"
 #include "shown_settings.h"
@@ -44,7 +43,6 @@ bool names_nodes(const CoreContext& context, std::span<const std::int32_t> ids) 
 }
 
 void reject(catalog::CatalogRequest& admin_request, wire::ErrorCode right);
-bool makes_canaries(const ClusterView& cluster, const Access& access, const catalog::CreateTopic& wanted);
 void authorize_deletion(const ClusterView& cluster, const Access& access,
                         catalog::CatalogRequest& admin_request);
 template <class Asked>
@@ -71,7 +69,6 @@ void handle_create_topics(Broker& broker, Request& request) {
       if (config.value) wanted.settings.emplace_back(std::string(config.name), std::string(*config.value));
     }
     if (!topic.assignments.empty()) wanted.partitions = static_cast<std::int32_t>(topic.assignments.size());
-    const bool for_canaries = makes_canaries(broker.context().cluster(), access, wanted);
     // Only the Raft groups that are on every node can satisfy an assignment.
     if (!topic.assignments.empty() && is_placed)
       wanted.replication_factor = static_cast<std::int16_t>(nodes.size());
@@ -88,7 +85,7 @@ void handle_create_topics(Broker& broker, Request& request) {
                                      : "an assignment must have all " + std::to_string(nodes.size()) +
                                            " nodes; list each node once, in any order");
     }
-    if (!for_canaries) reject(admin_request, access.check_creation(topic.name));
+    reject(admin_request, access.check_creation(topic.name));
   }
   reject_duplicates<catalog::CreateTopic>(call->admin_requests);
   count_mutations(broker, *call, request.header.version >= kStrictCreation);
@@ -141,19 +138,6 @@ void reject(catalog::CatalogRequest& admin_request, wire::ErrorCode right) {
   if (right != wire::ErrorCode::none) admin_request.reject(right, std::string(kNotAuthorized));
 }
 
-// Returns true if the client may write canaries and requests the canary topic as esctl creates it, with no
-// extra partitions or custom settings.
-bool makes_canaries(const ClusterView& cluster, const Access& access, const catalog::CreateTopic& wanted) {
-  const auto is_usual = [](const auto& setting) {
-    return std::ranges::any_of(wire::kCanarySettings, [&](const auto& usual) {
-      return setting.first == usual.first && setting.second == usual.second;
-    });
-  };
-  return wanted.topic == wire::kCanaryTopic && wanted.partitions >= 1 &&
-         static_cast<std::uint32_t>(wanted.partitions) <= cluster.group_count() &&
-         std::ranges::all_of(wanted.settings, is_usual) && access.tries_canaries();
-}
-
 // As in Kafka, only a client that may describe the topic learns whether a name exists, or which name an id
 // has.
 void authorize_deletion(const ClusterView& cluster, const Access& access,
@@ -167,8 +151,7 @@ void authorize_deletion(const ClusterView& cluster, const Access& access,
   if (by_id && topic == nullptr)
     return admin_request.reject(wire::ErrorCode::unknown_topic_id, "no such topic");
   const std::string& name = topic != nullptr ? topic->name : wanted.topic;
-  // Below that feature level, an operator could not create a DENY ACL to revoke this permission.
-  if (cluster.level() >= kLevelOfAllAcls && access.cluster_covers(auth::Operation::remove, name)) return;
+  if (access.cluster_covers(auth::Operation::remove, name)) return;
   const wire::ErrorCode denial = access.check_topic(auth::Operation::remove, name);
   if (denial == wire::ErrorCode::none) {
     if (!by_id) reject(admin_request, access.check_topic(auth::Operation::describe, name));

@@ -55,11 +55,8 @@ void pass_to_coordinator(Broker& broker, Request& request, wire::ErrorCode rejec
 }  // namespace
 
 wire::ErrorCode check_transactional_id(CoreContext& context, const Request& request, std::string_view id) {
-  if (context.cluster().level() < txn::kSince) {
-    // Return a fatal error, as FindCoordinator does, unless this node may not know the feature level yet.
-    return context.cluster().current() ? wire::ErrorCode::transactional_id_authorization_failed
-                                       : wire::ErrorCode::not_coordinator;
-  }
+  // InitProducerId does not wait for the catalog, so this node may not know the ACLs yet.
+  if (!context.cluster().current()) return wire::ErrorCode::not_coordinator;
   if (id.empty()) return wire::ErrorCode::invalid_request;
   return Access(context, request).check(auth::Operation::write, auth::ResourceType::transactional_id, id);
 }

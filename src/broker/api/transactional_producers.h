@@ -8,8 +8,8 @@
 
 namespace esc::broker {
 
-// Returns NONE if the feature level supports transactions and the client has Write permission on the
-// transactional id. Otherwise returns the error for the client.
+// Returns NONE if the client has Write permission on the transactional id, and otherwise the error for the
+// client.
 [[nodiscard]] wire::ErrorCode check_transactional_id(CoreContext& context, const Request& request,
                                                      std::string_view id);
 // Handles an InitProducerId request that has a transactional id.

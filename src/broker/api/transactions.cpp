@@ -41,7 +41,6 @@ bool passes_filter(const List& filter, const T& value) {
 ListedIds list_transactions_of(Broker& broker, const wire::ListTransactionsRequest& asked,
                                const coord::TopicPattern* pattern) {
   ListedIds listed;
-  if (broker.context().cluster().level() < txn::kSince) return listed;
   for (const replica::RaftGroup* const group : broker.context().local_groups()) {
     const RaftGroupId id = group->id();
     if (id >= RaftGroupId(broker.context().options().first_groups())) break;
@@ -68,9 +67,7 @@ std::vector<DescribedId> describe_transactions_of(Broker& broker, wire::Array<wi
     if (broker.context().router().replica_of(home) == nullptr) continue;
     const txn::Coordinator& coordinator = broker.transactions().of(home);
     const txn::Record* const record = coordinator.state().find(ids[at]);
-    const bool has_any = broker.context().cluster().level() >= txn::kSince;
-    DescribedId& found =
-        all.emplace_back(at, has_any ? broker.transactions().check(home) : wire::ErrorCode::none);
+    DescribedId& found = all.emplace_back(at, broker.transactions().check(home));
     if (found.code != wire::ErrorCode::none) continue;
     if (record == nullptr)
       found.code = wire::ErrorCode::transactional_id_not_found;

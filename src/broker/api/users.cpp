@@ -23,7 +23,6 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr FeatureLevel kLevelOfUsers{3};
 constexpr std::size_t kSaltBytesMax = 256;
 constexpr std::int64_t kFormerMsMax = 30LL * 24 * 3600 * 1000;
 
@@ -48,11 +47,6 @@ catalog::AdminOutcome obstacle_to_users(const CoreContext& context, const Reques
             .message =
                 "passwords cannot be set over an unencrypted network connection; use a listener with TLS, a "
                 "loopback listener or the admin socket (admin.sock in data_dir)"};
-  }
-  if (context.cluster().level() < kLevelOfUsers) {
-    return {.code = ErrorCode::unsupported_version,
-            .message =
-                "users need feature level 3: upgrade all nodes, then run esctl cluster upgrade --finalize"};
   }
   return {};
 }
@@ -116,14 +110,8 @@ void remove_credential(catalog::CatalogRequest& admin_request, std::int8_t mecha
     std::get<catalog::ChangeUser>(admin_request.asked).removed.push_back(*hash);
 }
 
-void set_groups(const CoreContext& context, catalog::CatalogRequest& admin_request,
-                const wire::AlterUserRequest& asked) {
+void set_groups(catalog::CatalogRequest& admin_request, const wire::AlterUserRequest& asked) {
   if (is_rejected(admin_request) || (asked.groups_removed.empty() && asked.groups_added.empty())) return;
-  if (context.cluster().level() < catalog::kLevelOfUserGroups) {
-    return admin_request.reject(
-        ErrorCode::unsupported_version,
-        "user groups need feature level 4: upgrade all nodes, then run esctl cluster upgrade --finalize");
-  }
   auto& change = std::get<catalog::ChangeUser>(admin_request.asked);
   for (const auto& [names, kept] : {std::pair(asked.groups_removed, &change.groups_removed),
                                     std::pair(asked.groups_added, &change.groups_added)}) {
@@ -175,7 +163,6 @@ wire::Array<Info> credentials_of(const catalog::User& user, std::vector<std::vec
 std::string session_mark(Broker& broker, const catalog::User& user) {
   CoreContext& context = broker.context();
   std::string mark = broker.authenticator().mark_of(user);
-  if (context.cluster().level() < catalog::kLevelOfLogouts) return mark;
   if (const auto generation = context.cluster().catalog().logouts_of(user.name).generation; generation != 0)
     mark += "generation " + std::to_string(generation);
   for (const auth::FormerCredential& former : user.former)
@@ -197,9 +184,6 @@ void handle_alter_user(Broker& broker, Request& request) {
   admin_request.outcome = obstacle_to_users(broker.context(), request, has_passwords);
   if (asked->action == Asked::kLogOut) {
     admin_request.asked = catalog::EndSession{.user = std::string(asked->name), .session = asked->session};
-    if (!is_rejected(admin_request) && broker.context().cluster().level() < catalog::kLevelOfLogouts)
-      admin_request.reject(ErrorCode::unsupported_version,
-                           "ending a session on all nodes needs feature level 4");
   } else if (asked->action != Asked::kDelete) {
     const bool creates = action == Asked::kCreate;
     admin_request.asked =
@@ -221,7 +205,7 @@ void handle_alter_user(Broker& broker, Request& request) {
           broker.context().router().time() + asked->former_ms;
     for (const auto& upsertion : asked->upsertions) set_credential(admin_request, upsertion);
     for (const std::int8_t mechanism : asked->deletions) remove_credential(admin_request, mechanism);
-    set_groups(broker.context(), admin_request, *asked);
+    set_groups(admin_request, *asked);
   }
   submit_users(broker, std::move(call));
 }
@@ -277,8 +261,7 @@ void handle_describe_users(Broker& broker, Request& request) {
         if (request.client().administrator) users.back().ended_sessions = catalog.logouts_of(name).sessions;
       } else {
         users.push_back({.error_code = ErrorCode::resource_not_found, .name = name});
-        if (!request.client().administrator || broker.context().cluster().level() < catalog::kLevelOfLogouts)
-          continue;
+        if (!request.client().administrator) continue;
         // A user authenticated by token can have this name and have console sessions.
         users.back().mark = as_bytes(marks.emplace_back(session_mark(broker, {.name = std::string(name)})));
         users.back().ended_sessions = catalog.logouts_of(name).sessions;

@@ -86,9 +86,8 @@ void advance_aborts(io::Timer& timer) {
 std::optional<wire::ErrorCode> rejection_of_marker(const CoreContext& context,
                                                    const wire::WriteTxnMarkersRequest::Marker& marker) {
   if (marker.transaction_result) return wire::ErrorCode::invalid_request;  // only the producer may commit
-  const bool possible =
-      context.cluster().level() >= txn::kSince && has_coordinator(context.options(), marker.producer_id);
-  return possible ? std::nullopt : std::optional(wire::ErrorCode::unknown_producer_id);
+  if (!has_coordinator(context.options(), marker.producer_id)) return wire::ErrorCode::unknown_producer_id;
+  return std::nullopt;
 }
 
 }  // namespace

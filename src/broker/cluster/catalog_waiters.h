@@ -10,8 +10,7 @@
 //   client -> this node --kServiceForwardedRequest--> a node with a current catalog
 //   client <- this node <-kServiceForwardedResponse-- the encoded response
 //
-// Messages can be lost, and older releases drop them, so forwarded requests are resent. This is safe because
-// they are read-only.
+// Messages can be lost, so forwarded requests are resent. This is safe because they are read-only.
 //
 // Threading: one instance per core. The instance on the core of Raft group 0 does the forwarding.
 #pragma once

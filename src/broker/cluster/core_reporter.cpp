@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "esc/broker/process_inspector.h"
-#include "esc/peer/node_links.h"
 
 namespace esc::broker {
 namespace {
@@ -36,7 +35,7 @@ void CoreReporter::do_work(Nanos now) {
   next_look_ = now + ReplicaWatch::kInterval;
   const bool due = now - measured_at_ >= ReportExchange::kInterval;
   if (due) measure_load(now);
-  if (context_.cluster().level() < peer::kLevelOfNodeLinks || context_.cluster().nodes().size() < 2) return;
+  if (context_.cluster().nodes().size() < 2) return;
   std::vector<catalog::LedGroup> led;
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     stored_[group->id()].step(*group);

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "esc/base/byte_codec.h"
+#include "esc/base/fields.h"
 #include "esc/peer/services.h"
 #include "esc/raft/core.h"
 
@@ -12,39 +12,12 @@ namespace {
 constexpr peer::RpcMethod kDescribeQuorum{
     .kind = peer::kServiceQuorumRequest, .timeout = 2 * kSecond, .resend_after = 50 * kMillisecond};
 
-// docs/formats/peer.md, "Services between brokers".
-void encode(const QuorumView& view, std::vector<std::byte>& out) {
-  ByteWriter writer(out);
-  writer.number(view.term.value());
-  writer.number(view.committed.value());
-  writer.number(static_cast<std::uint32_t>(view.members.size()));
-  for (const QuorumMember& member : view.members) {
-    writer.number(member.node.value());
-    writer.number(static_cast<std::uint8_t>(member.is_voter));
-    writer.number(member.incarnation.value());
-    writer.number(member.received.value());
-    writer.number(member.silent_ms);
-  }
-}
-
 // Returns an empty view if the response is malformed.
 QuorumView decode(const peer::RpcResponse& response) {
   ByteReader reader(response.payload);
-  QuorumView view;
+  auto view = read_fields<QuorumView>(reader);
   view.leader = response.from;
-  view.term = Term(reader.number<std::uint64_t>());
-  view.committed = Index(reader.number<std::uint64_t>());
-  const std::uint32_t members = reader.count(29);
-  for (std::uint32_t i = 0; i < members && i < kClusterNodesMax; ++i) {
-    QuorumMember member;
-    member.node = NodeId(reader.number<std::uint32_t>());
-    member.is_voter = reader.number<std::uint8_t>() != 0;
-    member.incarnation = raft::Incarnation(reader.number<std::uint64_t>());
-    member.received = Index(reader.number<std::uint64_t>());
-    member.silent_ms = reader.number<std::int64_t>();
-    view.members.push_back(member);
-  }
-  return reader.at_end() ? view : QuorumView{};
+  return reader.at_end() && view.members.size() <= kClusterNodesMax ? view : QuorumView{};
 }
 
 QuorumView quorum_of(CoreContext& context, const raft::Core& core, const NodeReports& reports) {
@@ -85,7 +58,8 @@ void report_quorum(CoreContext& context, peer::Rpc& rpc, const replica::RaftGrou
                    const NodeReports& reports, const peer::RpcCaller& caller) {
   if (!group.leading()) return;  // the caller resends to the next leader
   std::vector<std::byte> response;
-  encode(quorum_of(context, group.core(), reports), response);
+  ByteWriter writer(response);
+  write_fields(writer, quorum_of(context, group.core(), reports));
   rpc.respond(caller, response);
 }
 

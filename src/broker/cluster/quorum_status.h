@@ -17,6 +17,9 @@ struct QuorumMember {
   raft::Incarnation incarnation;
   Index received;               // last Raft log index that the member has received
   std::int64_t silent_ms = -1;  // time since the last contact, or -1 if there was none
+  static void describe(auto& fields, auto& self) {
+    fields(self.node, self.is_voter, self.incarnation, self.received, self.silent_ms);
+  }
 };
 
 struct QuorumView {
@@ -24,6 +27,7 @@ struct QuorumView {
   Term term;
   Index committed;
   std::vector<QuorumMember> members;  // includes the nodes that follow the catalog without a replica
+  static void describe(auto& fields, auto& self) { fields(self.term, self.committed, self.members); }
 };
 
 // Asks the leader of Raft group 0. After a timeout, `done` gets an empty view.

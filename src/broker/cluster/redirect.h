@@ -12,7 +12,7 @@
 // 3. librdkafka sends OffsetFetch to a node that is not the coordinator. This is common, because the
 // coordinator is a Raft leader and leadership moves automatically. If librdkafka receives NOT_COORDINATOR
 // (16), it does not retry, and it stops consuming the requested partitions. After a disconnect, however, it
-// looks up the coordinator again. Other clients need the error code. From feature level 4 on, the node
+// looks up the coordinator again. Other clients need the error code. The node therefore
 // forwards the request (groups/forwarded_reads.h) and disconnects only if no coordinator responds in time.
 //
 // Threading: the connection's core.

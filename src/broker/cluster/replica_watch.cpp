@@ -3,8 +3,6 @@
 #include <algorithm>
 
 #include "../core/every_core.h"
-#include "esc/peer/node_links.h"
-#include "esc/peer/services.h"
 #include "esc/raft/core.h"
 
 namespace esc::broker {
@@ -57,7 +55,6 @@ std::optional<Nanos> ReplicaWatch::behind(RaftGroupId group, NodeId member, Nano
 }
 
 bool ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos now) {
-  const bool without_reports = context_.cluster().level() < peer::kLevelOfNodeLinks;
   seen_.clear();
   if (group.leading()) {
     seen_.push_back(context_.options().node);
@@ -67,16 +64,8 @@ bool ReplicaWatch::look(const replica::RaftGroup& group, Watched& watched, Nanos
         seen_.push_back(peer.node);
     }
     std::ranges::sort(seen_);
-  } else if (without_reports) {
-    const auto heard = watched.heard.of(group.leader(), group.term());
-    seen_.assign(heard.begin(), heard.end());
   }
-  const bool changed = seen_ != watched.told;
-  if (without_reports && group.leading() && (changed || now >= watched.report_again)) {
-    notify_members(group);
-    watched.report_again = now + kReportAgain;
-  }
-  if (!changed) return false;
+  if (seen_ == watched.told) return false;
   watched.told = seen_;
   notify_every_core(context_.router(), [id = group.id(), nodes = seen_](CoreContext& target) {
     target.router().group_table().set_in_sync(id, nodes);
@@ -88,14 +77,6 @@ void ReplicaWatch::forget(RaftGroupId group) {
   groups_[group.value()] = {};
   notify_every_core(context_.router(),
                     [group](CoreContext& target) { target.router().group_table().set_in_sync(group, {}); });
-}
-
-void ReplicaWatch::notify_members(const replica::RaftGroup& group) {
-  payload_.clear();
-  encode_in_sync(seen_, payload_);
-  const peer::Service service{.kind = peer::kServiceInSync, .tag = group.term().value()};
-  for (const raft::Progress& peer : group.core().peers())
-    rpc_.notify({group.id(), peer.node}, service, payload_);
 }
 
 }  // namespace esc::broker

@@ -3,15 +3,11 @@
 #include <set>
 
 #include "esc/catalog/node_settings.h"
-#include "esc/wire/api/node_status.h"
 
 namespace esc::broker {
 namespace {
 
 using auth::ResourceType;
-
-constexpr std::uint32_t kTriesCanaries =
-    auth::bit(auth::Operation::write) | auth::bit(auth::Operation::describe);
 
 wire::ErrorCode denial_code(ResourceType type) {
   if (type == ResourceType::topic) return wire::ErrorCode::topic_authorization_failed;
@@ -50,10 +46,6 @@ wire::ErrorCode Access::check_settings(auth::Operation operation, std::int8_t re
 wire::ErrorCode Access::check_creation(std::string_view topic) const {
   if (cluster_covers(auth::Operation::create, topic)) return wire::ErrorCode::none;
   return check(auth::Operation::create, ResourceType::topic, topic);
-}
-
-bool Access::tries_canaries() const {
-  return (operations(ResourceType::cluster, auth::kClusterName) & auth::bit(auth::Operation::describe)) != 0;
 }
 
 wire::ErrorCode Access::check_producer() const {
@@ -109,9 +101,7 @@ std::uint32_t Access::operations(ResourceType type, std::string_view name) const
   const std::uint32_t all = context_.cluster()
                                 .authorizer_for(client_.principals())
                                 .operations(client_.principals(), client_.host, type, name);
-  if (is_audit(type, name)) return all & kOfAudit;
-  const bool of_canaries = type == ResourceType::topic && name == wire::kCanaryTopic;
-  return of_canaries && tries_canaries() ? all | kTriesCanaries : all;
+  return is_audit(type, name) ? all & kOfAudit : all;
 }
 
 void Access::report(Denials& table, auth::Operation operation, ResourceType type, std::string_view name,

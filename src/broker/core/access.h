@@ -24,11 +24,6 @@ namespace esc::broker {
 // The message that accompanies an authorization error code.
 inline constexpr std::string_view kNotAuthorized = "the ACLs do not allow this operation";
 
-// The feature level that enables three further kinds of ACL: those with a CIDR range, those for a user group,
-// and those that Kafka accepts although they have no effect. A node of an earlier release would ignore a DENY
-// of the first two kinds, and would reject the third kind.
-inline constexpr FeatureLevel kLevelOfAllAcls{4};
-
 class Access {
  public:
   Access(CoreContext& context, const Request& request);
@@ -56,10 +51,6 @@ class Access {
                                                std::string_view name) const;
   // Checks for Create on the topic or on the cluster. Create on the cluster does not cover the audit topic.
   [[nodiscard]] wire::ErrorCode check_creation(std::string_view topic) const;
-  // Returns true if the client may write canaries (health check records). The client needs Describe on the
-  // cluster for this. Normally only nodes write canaries (admin/canaries.h). Clients are allowed to because
-  // esctl 0.2.0 creates the canary topic and writes to it directly.
-  [[nodiscard]] bool tries_canaries() const;
   // Checks that the client may obtain a producer id. It needs Write on some topic or IdempotentWrite on the
   // cluster.
   [[nodiscard]] wire::ErrorCode check_producer() const;

@@ -5,7 +5,6 @@
 #include <optional>
 
 #include "esc/auth/acl.h"
-#include "esc/base/feature_level.h"
 #include "esc/broker/request.h"
 #include "esc/catalog/quota_keys.h"
 #include "esc/wire/api.h"
@@ -29,10 +28,6 @@ struct ApiRules {
   wire::ApiKey key{};
   Handler handler = nullptr;
   ClusterAcl acl{};
-  FeatureLevel since = kFeatureLevelFirst;  // the lowest feature level at which ApiVersions lists the API
-  // True if ApiVersions also lists the API while the catalog is out of date. Clients cache that response, and
-  // a node that just started with an empty disk may later be their transaction coordinator.
-  bool advertised_early = false;
   bool before_authentication = false;  // unauthenticated clients may use the API
   bool needs_current_catalog = true;   // requests wait while the catalog is out of date (catalog_waiters.h)
   bool is_lookup = false;              // the API is read-only, and every node gives the same response

@@ -9,7 +9,6 @@
 
 #include <cstdint>
 #include <utility>
-#include <vector>
 
 #include "esc/broker/core_context.h"
 #include "esc/replica/state_machine.h"
@@ -27,13 +26,13 @@ class CoordinatorHost : public replica::StateMachine {
   [[nodiscard]] const Coordinator& coordinator() const { return coordinator_; }
 
   // Passes any leadership change and the current time to the coordinator. Returns true if it may serve
-  // requests. For that, the Raft group must have the feature level of the coordinator's commands.
+  // requests.
   bool refresh() {
     if (role_ == Role::deposed || (role_ == Role::leader && context_.shutting_down())) {
       role_ = Role::follower;
       coordinator_.lost_leadership();
     }
-    if (log_ == nullptr || context_.shutting_down() || log_->level() < logfmt::since(kind())) return false;
+    if (log_ == nullptr || context_.shutting_down()) return false;
     coordinator_.set_time(context_.env().clock.now(), context_.router().time());
     if (std::exchange(role_, Role::leader) == Role::follower) coordinator_.became_leader();
     return true;
@@ -68,7 +67,6 @@ class CoordinatorHost : public replica::StateMachine {
     coordinator_.begin_saving(out, everything);
   }
   [[nodiscard]] bool save_some() override { return coordinator_.save_some(); }
-  void save(std::vector<std::byte>& out) const override { coordinator_.save(out); }
   [[nodiscard]] Status load(ByteView state) override { return coordinator_.load(state); }
   void leadership_gained(replica::CommandLog& log) override { log_ = &log; }
   // The coordinator may be running, so it learns of the loss in the next refresh().

@@ -39,7 +39,7 @@ class CoordinatorTable {
   // clients.
   [[nodiscard]] wire::ErrorCode check(RaftGroupId group) {
     if ((*this)[group].refresh()) return wire::ErrorCode::none;
-    // An elected leader may still have to apply earlier entries, or to commit the cluster's feature level.
+    // An elected leader may still have to apply earlier entries, or to raise the feature level.
     const replica::RaftGroup* const local = context_.router().replica_of(group);
     const bool loading = local != nullptr && local->core().is_leader() && !context_.shutting_down();
     return loading ? wire::ErrorCode::coordinator_load_in_progress : wire::ErrorCode::not_coordinator;

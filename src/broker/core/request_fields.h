@@ -96,11 +96,10 @@ template <class Topics>
   return {topic.source.since, topic.source.follows, topic.source.gap, topic.source.hold.delay_ms};
 }
 
-// Returns true if the leader has appended everything that `wanted` requires.
-[[nodiscard]] inline bool has_mirror_state(const replica::RaftGroup& group,
-                                           const replica::Partition& partition,
+// Returns true if the leader has appended everything that `wanted` requires. `mark` is the partition's.
+[[nodiscard]] inline bool has_mirror_state(const replica::Partition& partition,
+                                           const replica::MirrorMark& mark,
                                            const replica::MirrorState& wanted) {
-  const replica::MirrorMark& mark = partition.mirror_mark(group.term());
   return mark.since >= wanted.since && partition.next_offset() >= mark.writable_from;
 }
 
@@ -112,8 +111,8 @@ template <class Topics>
   const replica::MirrorMark& mark = partition.mirror_mark(group.term());
   const bool follows = viewed.since > mark.since ? viewed.follows : mark.follows;
   if (follows && group.leading()) return wire::ErrorCode::policy_violation;
-  return !follows && has_mirror_state(group, partition, viewed) ? wire::ErrorCode::none
-                                                                : wire::ErrorCode::not_leader_or_follower;
+  return !follows && has_mirror_state(partition, mark, viewed) ? wire::ErrorCode::none
+                                                               : wire::ErrorCode::not_leader_or_follower;
 }
 
 }  // namespace esc::broker

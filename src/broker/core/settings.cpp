@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "esc/catalog/setting_names.h"
+#include "esc/migration/setting_names.h"
 
 namespace esc::broker {
 
@@ -44,13 +45,13 @@ void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catal
   for (const auto& [name, value] : now) {
     if (std::ranges::find(told, std::pair(name, value)) != told.end()) continue;
     if (const Status status = catalog::check_against_file(of_file, name, value); !status) {
-      log.info("setting_overridden", {{"name", std::string_view(name)},
+      log.info("setting_overridden", {{"name", migration::standard_setting_name(name)},
                                       {"value", std::string_view(value)},
                                       {"cause", std::string_view(status.error().message)}});
       continue;
     }
     log.info("setting_holds",
-             {{"name", std::string_view(name)},
+             {{"name", migration::standard_setting_name(name)},
               {"value", std::string_view(value)},
               {"in_file", of_file.of_file(catalog::file_key_of(name))},
               {"cause",

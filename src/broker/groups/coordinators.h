@@ -19,9 +19,6 @@ namespace esc::broker {
 
 struct Request;
 
-// The feature level that enables the consumer group protocol with server-side assignment (KIP-848).
-inline constexpr FeatureLevel kConsumerGroupsSince{2};
-
 // A request, or part of one, for one coordinator. These calls are allocated on the heap instead of in the
 // fixed-size request pool, because they can wait for a long time and there are few of them.
 struct CoordinatorCall : RaftGroupCall, RouterOwned, ListNode<CoordinatorCall> {

@@ -18,7 +18,7 @@ constexpr std::size_t kConfirmationsMax = 100'000;
 }  // namespace
 
 bool ForwardedReads::forward(CoordinatorCall& call) {
-  if (context_.cluster().level() < kSince || context_.shutting_down()) return false;
+  if (context_.shutting_down()) return false;
   const std::optional<OffsetReader> reader = call.offset_reader();
   if (!reader || std::exchange(call.forwarded, true)) return false;
   std::vector<std::byte> request;

@@ -1,4 +1,4 @@
-// Serves OffsetFetch on a node that is not the coordinator, from feature level 4 on. The node sends the
+// Serves OffsetFetch on a node that is not the coordinator. The node sends the
 // consumer group name and the member id to the coordinator. The coordinator validates the member, confirms
 // that it is still the Raft leader, and returns its commit index (ReadIndex, Raft dissertation 6.4). The node
 // waits until its own replica has reached that index, and then reads the offsets locally. The read is
@@ -31,7 +31,6 @@ struct OffsetReader {
 
 class ForwardedReads {
  public:
-  static constexpr FeatureLevel kSince{4};
   // How long a forwarded read may take before it fails. This is longer than a normal election takes, so a
   // read survives a leader change. Without a limit, the clients of an isolated node would never try another
   // broker.

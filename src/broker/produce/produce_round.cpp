@@ -49,10 +49,7 @@ ProduceTerms make_terms(CoreContext& context, const Request& request, std::int16
                         std::int32_t timeout_ms, wire::NullableString transactional_id) {
   ProduceTerms terms{.version = request.header.version, .acks = acks};
   terms.deadline = context.env().clock.now() + Nanos{std::clamp(timeout_ms, 1, kTimeoutMsMax)} * kMillisecond;
-  if (transactional_id && context.cluster().level() < txn::kSince) {
-    terms.rejected = context.cluster().current() ? wire::ErrorCode::invalid_txn_state
-                                                 : wire::ErrorCode::not_leader_or_follower;
-  } else if (transactional_id) {
+  if (transactional_id) {
     terms.transactional_id = txn::hash_of(*transactional_id);
     terms.rejected =
         Access(context, request)

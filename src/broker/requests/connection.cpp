@@ -8,6 +8,7 @@
 #include "clients.h"
 #include "esc/auth/acl.h"
 #include "esc/auth/node_access.h"
+#include "esc/base/host_port.h"
 #include "esc/base/text.h"
 #include "esc/catalog/user_change.h"
 #include "esc/flight/core_recorder.h"
@@ -45,14 +46,6 @@ const Foreign* foreign_protocol(std::uint32_t first_bytes) {
     if (load_be<std::uint32_t>(as_bytes(method).data()) == first_bytes) return &kHttp;
   }
   return nullptr;
-}
-
-// Returns the host of "192.0.2.1:4711" or "[::1]:4711". Returns "" if there is no IP address, in which case
-// only ACLs with a wildcard host apply.
-std::string host_of(std::string_view address) {
-  std::string_view host = address.substr(0, address.rfind(':'));
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return auth::canonical_host(host).value_or("");
 }
 
 // An invalid request takes its turn like a SASL token.
@@ -125,7 +118,8 @@ void Connection::open(io::ConnectionId id, ListenerId listener, Nanos now) {
   reset(id, listener);
   const ListenerRules rules = context_.options().rules_of(listener);
   client_ = {.address = context_.env().net.peer_address(id), .administrator = rules.of_administrators};
-  client_.host = host_of(client_.address);
+  // Without an IP address, only ACLs with a wildcard host apply.
+  client_.host = auth::canonical_host(host_of(client_.address)).value_or("");
   if (rules.of_administrators) client_.principal = kSocketPrincipal;
   login_ = {.missing = rules.requires_authentication && !rules.of_administrators};
   may_show_certificate_ = rules.takes_certificates;

@@ -44,10 +44,10 @@ struct NodeStatusRequest {
   static constexpr bool kIsRequest = true;
 
   // The Raft groups to test. The node writes a canary to each listed Raft group of which it is the leader. It
-  // responds when the canaries are committed or after a timeout. Release 0.2.0 ignores this field.
+  // responds when the canaries are committed or after a timeout.
   Array<std::int32_t> canary_groups{};
   std::int32_t canary_ms = 0;
-  std::int32_t sections = 0;      // bits of status_section; release 0.3.0 ignores this field
+  std::int32_t sections = 0;      // bits of status_section
   SlowQuery slow_query{};         // for kSlowRequests
   Array<String> placed_topics{};  // the topics for NodeStatusResponse::topic_placements
 
@@ -71,7 +71,7 @@ struct NodeStatusResponse {
     std::int64_t match_index = 0;       // last index that is durable on the follower
     std::int64_t received_index = 0;    // last index that the follower has received
     std::int64_t last_contact_ms = -1;  // time since its last message; -1 if there was none in this term
-    // The time since the follower was last caught up with the leader, or -1 if not reported (release 0.2.0).
+    // The time since the follower was last caught up with the leader.
     std::int64_t behind_ms = -1;
 
     // Returns true once the follower has confirmed a log position to this leader. Before that, match_index
@@ -91,7 +91,7 @@ struct NodeStatusResponse {
   };
 
   // The values of Group::disk, which show whether the disk prevents a replica from storing more data.
-  static constexpr std::int8_t kDiskUnknown = -1;  // release 0.2.0 reports neither `disk` nor `linked`
+  static constexpr std::int8_t kDiskUnknown = -1;
   static constexpr std::int8_t kDiskFine = 0;
   static constexpr std::int8_t kDiskFull = 1;
   static constexpr std::int8_t kDiskHangs = 2;
@@ -114,16 +114,16 @@ struct NodeStatusResponse {
     Array<std::int32_t> voters{};          // from this replica's current Raft configuration
     Array<std::int32_t> learners{};        // non-voting replicas
     std::int8_t disk = kDiskUnknown;
-    Array<std::int32_t> linked{};           // nodes to which this replica has a connection
-    std::int32_t preferred_leader_id = -1;  // -1 if not reported (release 0.2.0)
+    Array<std::int32_t> linked{};  // nodes to which this replica has a connection
+    std::int32_t preferred_leader_id = -1;
     // How long the node waited for the canary to be committed, whether or not the commit succeeded. It is -1
-    // if there was no canary or the node does not report the time (release 0.2.0).
+    // if there was no canary.
     std::int64_t canary_us = -1;
     ErrorCode canary_error = ErrorCode::none;  // after NOT_LEADER_OR_FOLLOWER (6), try another node
     String canary_message{};                   // readable details of canary_error; may be empty
     // The number of partitions in this Raft group. Like `topics` below, it excludes the canary topic.
     std::int32_t topic_partitions = -1;
-    // The data core that runs the replica. Releases up to 0.3.0 report -1 and use group_id mod cores.
+    // The data core that runs the replica.
     std::int32_t core = -1;
     // True if the node has no replica, because the Raft group is on other nodes. The fields about the leader
     // then come from the reports of those nodes.
@@ -339,20 +339,20 @@ struct NodeStatusResponse {
   std::int64_t uptime_ms = 0;
   std::int32_t cores = 0;
   Array<Group> groups{};  // ascending by id
-  // Totals over all cores since startup. A value is -1 if it is unknown or not reported (release 0.1.0).
+  // Totals over all cores since startup. A value is -1 if it is unknown.
   std::int64_t log_writes = -1;  // durable WAL writes
   std::int64_t log_write_us = -1;
   std::int64_t produces = -1;  // completed Produce requests
   std::int64_t produce_us = -1;
   std::int64_t disk_bytes = -1;  // size of the file system that holds the data
   std::int64_t disk_free_bytes = -1;
-  std::int32_t secrets = 0;  // number of accepted cluster secrets; 0 if not reported (release 0.2.0)
+  std::int32_t secrets = 0;  // number of accepted cluster secrets
   // number of addresses that give remote clients access without authentication
   std::int32_t open_addresses = 0;
   // The number of Raft groups in the cluster. After an increase, it exceeds groups.size() until the node
   // has opened the new Raft groups.
   std::int32_t cluster_groups = -1;
-  std::int64_t wall_ms = 0;  // this node's clock; 0 if not reported (release 0.2.0)
+  std::int64_t wall_ms = 0;  // this node's clock
   Array<Disk> disks{};       // the data file system comes first; empty if unknown or not reported
   // The wall-clock time at which the certificate in the [tls] section expires. It is 0 if there is no such
   // certificate or the node does not report the time.
@@ -360,14 +360,14 @@ struct NodeStatusResponse {
   // Produce latencies since startup, as the buckets of an obs::ShortHistogram. Empty if not reported.
   Array<std::int64_t> produce_waits{};
   // The number of topics in the cluster, excluding the canary topic but including topics that Metadata hides
-  // from this client. It is -1 if unknown or not reported (release 0.2.0).
+  // from this client. It is -1 if unknown.
   std::int32_t topics = -1;
   Array<Limit> limits{};   // limits that are at least 80 % used or are rejecting requests
   String datagram_path{};  // tuning.net.datagram_path (replication over UDP); empty if off or not reported
   std::int32_t datagram_links = 0;  // links to other nodes that use the datagram path now
   Array<ListenerCertificate> listener_certificates{};
 
-  // Release 0.3.0 reports none of the following fields. The first four are totals since startup.
+  // The next four fields are totals since startup.
   std::int64_t produced_records = -1;
   std::int64_t produced_bytes = -1;
   std::int64_t fetched_bytes = -1;
