@@ -71,7 +71,7 @@ fuzzer_coverage = get_option('fuzz') ? ['-fsanitize=fuzzer-no-link'] : []
 # module_private for what only its own sources may see, module_off_data_path for further sources that get less optimisation.
 modules = [
   'base',
-  'ring', 'topo', 'obs',
+  'ring', 'topo', 'obs', 'migration',
   'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json',
   'flight', 'catalog',
   'io', 'sim', 'coord',
@@ -89,7 +89,7 @@ modules = [
 optimised_under_sanitizers = ['base', 'ring', 'raft', 'wire', 'logfmt', 'dedup', 'sim', 'coord', 'wal', 'store', 'peer',
                               'txn', 'replica', 'controller', 'broker', 'shard']
 # The modules with coverage counters. A fuzz target for a small part of another module compiles that part itself.
-fuzzed_modules = ['base', 'topo', 'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json', 'catalog', 'coord', 'store', 'peer', 'tls', 'search', 'app']
+fuzzed_modules = ['base', 'topo', 'migration', 'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json', 'catalog', 'coord', 'store', 'peer', 'tls', 'search', 'app']
 libraries = {}  # name -> declared dependency, with everything below it
 foreach module : modules
   module_sources = []

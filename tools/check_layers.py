@@ -15,7 +15,7 @@ from pathlib import Path
 # Lowest first. A module may include lower floors only: nothing sideways, no cycles.
 FLOORS = [
     ["base"],
-    ["ring", "topo", "obs"],
+    ["ring", "topo", "obs", "migration"],
     ["raft", "wire", "logfmt", "dedup", "auth", "pki", "json"],
     ["flight", "catalog"],
     ["io", "coord"],
@@ -31,7 +31,7 @@ FLOORS = [
 ]
 FLOOR_OF = {module: floor for floor, modules in enumerate(FLOORS) for module in modules}
 PURE_FLOOR = 2
-PURE_MODULES = {"catalog", "coord", "txn"}  # pure as well, though they need something of floor 2
+PURE_MODULES = {"migration", "catalog", "coord", "txn"}  # pure as well, though they need something of floor 2
 # These run inside the simulator: the outside world reaches them through interfaces only.
 SIMULATED = {"raft", "wire", "logfmt", "dedup", "auth", "coord", "txn", "wal", "store", "peer", "tls", "replica", "controller",
              "broker"}
@@ -80,8 +80,8 @@ MODULE_BANS = {
 }
 # The only other modules that these may include, although more are in lower layers.
 MAY_INCLUDE = {
-    "catalog": {"base", "auth", "wire", "dedup"},
-    "replica": {"base", "obs", "raft", "wire", "logfmt", "dedup", "flight", "io", "wal", "store", "peer", "txn"},
+    "catalog": {"migration", "base", "auth", "wire", "dedup"},
+    "replica": {"base", "obs", "migration", "raft", "wire", "logfmt", "dedup", "flight", "io", "wal", "store", "peer", "txn"},
     "controller": {"base", "obs", "raft", "wire", "catalog", "io", "peer", "replica"},
 }
 # (pattern, the only files and directories of the module broker that may contain it, what to do elsewhere)

@@ -1,4 +1,4 @@
-// What checkpoints cost a data core whose Raft group has much state, at feature levels 3 and 4, on a real
+// What checkpoints cost a data core whose Raft group has much state, on a real
 // directory (ESC_BENCH_DIR, default: the current one). perf/README.md explains the counters.
 #include <benchmark/benchmark.h>
 #include <unistd.h>
@@ -155,16 +155,14 @@ void add_aborts(Node& node, std::uint32_t partitions, std::int32_t aborts) {
 }
 
 void checkpoint_cost(benchmark::State& state) {
-  const FeatureLevel level(static_cast<std::uint16_t>(state.range(0)));
-  const auto partitions = static_cast<std::uint32_t>(state.range(1));
+  const auto partitions = static_cast<std::uint32_t>(state.range(0));
   Node node;
   node.start(10 * kSecond);
-  node.group().raise_level(level);
   for (std::uint32_t id = 1; id <= partitions; ++id)
     node.run_until([&] { return node.group().create_partition({.id = PartitionId(id), .topic = "t"}); });
   node.run_until([&] { return node.group().find(PartitionId(partitions)) != nullptr; });
-  add_producers(node, partitions, state.range(2));
-  add_aborts(node, partitions, static_cast<std::int32_t>(state.range(3)));
+  add_producers(node, partitions, state.range(1));
+  add_aborts(node, partitions, static_cast<std::int32_t>(state.range(2)));
   node.stop();
   node.start(500 * kMillisecond);
   node.take_longest_iteration_us();
@@ -181,10 +179,10 @@ void checkpoint_cost(benchmark::State& state) {
   state.counters["update_bytes"] = {static_cast<double>(bytes), benchmark::Counter::kAvgIterations};
 }
 BENCHMARK(checkpoint_cost)
-    ->ArgNames({"level", "partitions", "producers", "aborts"})
-    ->ArgsProduct({{3, 4}, {100}, {600}, {0}})
-    ->ArgsProduct({{3, 4}, {500}, {0}, {2000}})
-    ->ArgsProduct({{3, 4}, {10'000}, {0}, {0}})
+    ->ArgNames({"partitions", "producers", "aborts"})
+    ->Args({100, 600, 0})
+    ->Args({500, 0, 2000})
+    ->Args({10'000, 0, 0})
     ->Iterations(4)
     ->Unit(benchmark::kMillisecond);
 

@@ -18,17 +18,17 @@ std::uint32_t Upgrade::do_work(Nanos now, FeatureLevel known) {
   if (now >= next_look_ || !admin_requests_.empty()) look(now);
   if (host_.injected_bug == InjectedBug::level_raised_early)
     group_.raise_level(group_.level_max(host_.options.node));
-  if (initial_level_pending()) {
+  if (is_new()) {
     look(now);  // the nodes that just elected the leader are connected now
-    if (initial_level_pending()) group_.raise_level(std::min(group_.begun_at(), level_of_seen()));
+    if (is_new()) group_.raise_level(std::min(group_.begun_at(), level_of_seen()));
   }
   // Keep the first entry, which identifies the Raft log as new.
-  group_.keep_whole_log(group_.core().commit_index() == Index(0) || initial_level_pending());
+  group_.keep_whole_log(group_.core().commit_index() == Index(0) || is_new());
   if (now >= next_report_) notify(now);
   return respond(known);
 }
 
-bool Upgrade::initial_level_pending() const {
+bool Upgrade::is_new() const {
   return master_.applied() == Index(0) && group_.level() < group_.begun_at() &&
          group_.level() < level_of_seen();
 }

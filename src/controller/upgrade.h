@@ -29,10 +29,9 @@ class Upgrade {
 
   // `known` is the feature level that all local cores have received.
   std::uint32_t do_work(Nanos now, FeatureLevel known);
-  // Returns true if a new cluster is about to set its initial feature level. Decisions that depend on the
-  // feature level must wait in that case. The leader sets the initial level before it proposes any metadata
-  // change, so the result is always false once a metadata change has been committed.
-  [[nodiscard]] bool initial_level_pending() const;
+  // Returns true until the cluster has kFeatureLevelMin and a new cluster has set its initial feature level.
+  // Clients, and decisions that depend on the feature level, must wait in that case.
+  [[nodiscard]] bool initial_level_pending() const { return group_.level() < kFeatureLevelMin || is_new(); }
   void enqueue(FeatureLevelRequest& admin_request) { admin_requests_.push_back(admin_request); }
   [[nodiscard]] bool idle() const { return admin_requests_.empty(); }
   // Handles the peer message kServiceLevels. The message lists the nodes that the sender cannot reach, each
@@ -40,6 +39,9 @@ class Upgrade {
   void on_heard(ByteView payload);
 
  private:
+  // Returns true if a new cluster is about to set its initial feature level. The leader sets that level
+  // before it proposes any metadata change.
+  [[nodiscard]] bool is_new() const;
   // Updates `nodes_` with the feature levels that the connected nodes support.
   void look(Nanos now);
   // Sends the last known feature levels of disconnected nodes to all connected nodes.

@@ -18,7 +18,6 @@ std::uint32_t checksum_of(const Header& header) {
 bool fields_are_consistent(const FrameHeader& header) {
   if (header.lsn == 0 || header.durable_lsn >= header.lsn) return false;
   if (header.payload_bytes > kPayloadBytesMax) return false;
-  if (header.version == 1 && (header.commit_index != 0 || header.kind == FrameKind::reset)) return false;
   switch (header.kind) {
     case FrameKind::entries:
       return header.payload_bytes > 0 && header.first_index > 0 && header.last_index >= header.first_index;
@@ -31,10 +30,6 @@ bool fields_are_consistent(const FrameHeader& header) {
     case FrameKind::none: return false;
   }
   return false;
-}
-
-bool is_readable(std::uint16_t version) {
-  return version >= kFormatVersionMin && version <= kFormatVersion;
 }
 
 }  // namespace
@@ -54,7 +49,7 @@ HeaderState read_frame_header(ByteView bytes, FrameHeader& header) {
   std::memcpy(&header, bytes.data(), sizeof header);
   if (header.magic != kFrameMagic) return HeaderState::absent;
   if (header.header_crc != checksum_of(header)) return HeaderState::damaged;
-  if (!is_readable(header.version)) return HeaderState::unsupported;
+  if (header.version != kFormatVersion) return HeaderState::unsupported;
   return fields_are_consistent(header) ? HeaderState::valid : HeaderState::damaged;
 }
 
@@ -82,7 +77,7 @@ HeaderState read_segment_header(ByteView block, SegmentHeader& header) {
   std::memcpy(&header, block.data(), sizeof header);
   if (header.magic != kSegmentMagic) return HeaderState::absent;
   if (header.header_crc != checksum_of(header)) return HeaderState::damaged;
-  return is_readable(header.version) ? HeaderState::valid : HeaderState::unsupported;
+  return header.version == kFormatVersion ? HeaderState::valid : HeaderState::unsupported;
 }
 
 }  // namespace esc::logfmt

@@ -108,8 +108,8 @@ Status Recoverer::read_headers() {
         block->size() < sizeof header ? HeaderState::damaged : read_segment_header(*block, header);
     if (state == HeaderState::unsupported)
       return fail(Errc::unsupported,
-                  fmt::format("{} at byte 0: format version {}, but this program reads {} to {}",
-                              files_[i].name, header.version, kFormatVersionMin, kFormatVersion));
+                  fmt::format("{} at byte 0: format version {}, but this program reads version {}",
+                              files_[i].name, header.version, kFormatVersion));
     // A segment is renamed into place only at its full size, so a short file has been truncated.
     if (files_[i].bytes < 2 * kSegmentHeaderBytes)
       return fail(Errc::corruption, fmt::format("{} at byte {}: the file has been truncated to {} bytes",
@@ -256,8 +256,8 @@ Status Recoverer::describe_end(Candidate& segment) {
   const FrameHeader& h = f.header;
   if (f.state == HeaderState::unsupported)
     return fail(Errc::unsupported,
-                fmt::format("{}: frame of format version {}, but this program reads {} to {}", place_of_end(),
-                            h.version, kFormatVersionMin, kFormatVersion));
+                fmt::format("{}: frame of format version {}, but this program reads version {}",
+                            place_of_end(), h.version, kFormatVersion));
   if (f.state != HeaderState::valid) {
     end_detail_ = "the header checksum is wrong";
     note_torn(fmt::format("{}: {}", place_of_end(), end_detail_));

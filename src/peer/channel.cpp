@@ -53,7 +53,7 @@ Errc Links::Channel::accept(Peer* peer, const Hello& hello, io::AcceptedSocket s
   ESC_ASSERT(free());
   ESC_ASSERT(peer != nullptr || rejection != Rejection::none);
   const LinkOptions& options = links_.options_;
-  // Release 0.1.0 does not know `twin`, so it is sent as `direction`.
+  // The protocol has no value for `twin`, so it is sent as `direction`.
   const Rejection said = rejection == Rejection::twin ? Rejection::direction : rejection;
   const auto connection = links_.env_.transport.adopt(socket, *this, options.silence_timeout_ms);
   if (!connection) return connection.error();
@@ -67,15 +67,15 @@ Errc Links::Channel::accept(Peer* peer, const Hello& hello, io::AcceptedSocket s
                          .version_min = links_.version_min_,
                          .version_max = options.version_max,
                          .cluster_id = options.cluster_id};
-  // The mark lets a dialer with the higher id distinguish the two cases. Older releases ignore it.
+  // The mark lets a dialer with the higher id distinguish the two cases.
   if (rejection == Rejection::twin) challenge_.incarnation = kTwinMark;
   if (rejection == Rejection::none) {
-    challenge_.version = common_version(hello, links_.version_min_, options.version_max);
+    challenge_.version = links_.version_with({hello.version_min, hello.version_max});
     challenge_.incarnation = options.incarnation;
     challenge_.nonce = links_.fresh_nonce();
     secret_ = secret_for(*peer);
     challenge_.proof = prove(secret_, Role::acceptor, hello_, challenge_);
-    challenge_.about = links_.about_for(hello_.version_max);
+    challenge_.about = links_.about();
   }
   state_ = rejection == Rejection::none ? State::challenge_sent : State::rejecting;
   encode(challenge_, handshake_out_);
@@ -187,7 +187,8 @@ void Links::Channel::handle_challenge() {
     return close(Errc::closed);
   }
   if (sending_) return fail_handshake("the peer responded before the Hello message was sent");
-  if (challenge_.version < links_.version_min_ || challenge_.version > options.version_max)
+  if (challenge_.version == 0 ||
+      challenge_.version != links_.version_with({challenge_.version_min, challenge_.version_max}))
     return reject(Rejection::version);
   if (challenge_.cluster_id != options.cluster_id) return reject(Rejection::cluster);
   const auto proves = [this](const std::string& known) {
@@ -199,8 +200,7 @@ void Links::Channel::handle_challenge() {
                                                             : ByteView();
   if (secret.empty()) return reject(Rejection::secret);
   peer_about_ = challenge_.about;
-  encode(Confirm{.proof = prove(secret, Role::dialler, hello_, challenge_),
-                 .about = links_.about_for(challenge_.version_max)},
+  encode(Confirm{.proof = prove(secret, Role::dialler, hello_, challenge_), .about = links_.about()},
          std::span(handshake_out_).first<kConfirmBytes>());
   send_block(kConfirmBytes);
   state_ = State::ready;

@@ -153,7 +153,7 @@ void Links::Channel::log_datagram_path_state() {
 // The offer is the first message of the link.
 void Links::Channel::begin_datagram_path() {
   const DatagramSetup& setup = links_.options_.datagram_path;
-  if (setup.port == nullptr || challenge_.version < kVersionWithDatagram) return;
+  if (setup.port == nullptr) return;
   const Nonce nonce = setup.injected_bug == InjectedBug::token_kept
                           ? Nonce{std::byte(peer_->address.node.value())}
                           : links_.fresh_nonce();
@@ -161,8 +161,7 @@ void Links::Channel::begin_datagram_path() {
       .token = load_le<std::uint64_t>(nonce.data()),
       .address = setup.port->address(),
       .room = static_cast<std::uint16_t>(std::min(setup.port->room(), kDatagramRoomMax)),
-      .key = encrypted() ? make_datagram_key() : std::nullopt,
-      .rotates_key = encrypted() && challenge_.version >= kVersionWithDatagramKeyRotation};
+      .key = encrypted() ? make_datagram_key() : std::nullopt};
   if (offer.room < kDatagramRoomMin || offer.key.has_value() != encrypted()) return;
   datagram_path_ = std::make_unique<DatagramPath>(setup, offer);
   setup.port->listen(offer.token, *this);

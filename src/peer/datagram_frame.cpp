@@ -34,6 +34,7 @@ constexpr std::size_t kKey = 24;
 }  // namespace offer_at
 
 constexpr std::size_t kFrameChecksumBytes = 4;
+constexpr std::uint16_t kCipherWithDerivedKeys = 2;
 constexpr std::size_t kCipherNonceBytes = 12;
 
 unsigned char* octets(std::byte* bytes) {
@@ -90,7 +91,7 @@ std::optional<Frame> FrameSeal::read(ByteSpan datagram) {
 // The key depends only on the serial, so lost, reordered and forged frames do not affect later ones.
 bool FrameSeal::select_key(std::uint64_t serial) {
   const std::uint64_t epoch = serial / kFramesPerDatagramKey;
-  if (!base_key_ || key_epoch_ == epoch) return true;
+  if (key_epoch_ == epoch) return true;
   std::array<std::byte, sizeof epoch> label{};
   store_le(label.data(), epoch);
   std::array<unsigned char, EVP_MAX_MD_SIZE> key{};
@@ -124,7 +125,7 @@ bool FrameSeal::crypt(ByteSpan datagram, ByteView body) {
 FrameSeal::FrameSeal(const DatagramOffer& end, Use use, std::uint64_t last_serial)
     : token_(end.token), serial_(last_serial) {
   if (!end.key) return;
-  if (end.rotates_key) base_key_ = end.key;
+  base_key_ = end.key;
   cipher_.reset(EVP_CIPHER_CTX_new());
   const bool ready =
       cipher_ != nullptr && EVP_CipherInit_ex2(cipher_.get(), EVP_aes_128_gcm(), octets(end.key->data()),
@@ -145,9 +146,7 @@ void encode(const DatagramOffer& offer, std::span<std::byte, DatagramOffer::kByt
   store_le(into.data() + offer_at::kPort, offer.address.port);
   store_le(into.data() + offer_at::kRoom, offer.room);
   std::memcpy(into.data() + offer_at::kLink, offer.address.link.data(), offer.address.link.size());
-  store_le(into.data() + offer_at::kCipher, static_cast<std::uint16_t>(!offer.key          ? 0
-                                                                       : offer.rotates_key ? 2
-                                                                                           : 1));
+  store_le(into.data() + offer_at::kCipher, offer.key ? kCipherWithDerivedKeys : std::uint16_t{0});
   if (offer.key) std::ranges::copy(*offer.key, into.data() + offer_at::kKey);
 }
 
@@ -162,8 +161,7 @@ std::optional<DatagramOffer> decode_offer(ByteView bytes) {
   DatagramKey key{};
   std::ranges::copy(bytes.subspan(offer_at::kKey), key.begin());
   const auto cipher = load_le<std::uint16_t>(bytes.data() + offer_at::kCipher);
-  offer.rotates_key = cipher == 2;
-  if (cipher == 1 || offer.rotates_key) offer.key = key;
+  if (cipher == kCipherWithDerivedKeys) offer.key = key;
   const bool known = offer.key.has_value() || (cipher == 0 && key == DatagramKey{});
   if (!known || offer.room < kDatagramRoomMin || offer.room > kDatagramRoomMax) return std::nullopt;
   return offer;

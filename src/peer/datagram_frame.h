@@ -20,8 +20,6 @@ namespace esc::peer {
 // Service messages that the link uses internally on TCP. They are not numbered and do not reach the handler.
 inline constexpr std::uint16_t kServiceDatagramOffer = 11;
 inline constexpr std::uint16_t kServiceDatagramMark = 12;  // the tag is the number of the next message on TCP
-inline constexpr std::uint16_t kVersionWithDatagram = 3;
-inline constexpr std::uint16_t kVersionWithDatagramKeyRotation = 4;
 // RFC 8446, section 5.5 allows one AES-GCM key for 2^24.5 records of 16 KiB.
 inline constexpr std::uint64_t kFramesPerDatagramKey = std::uint64_t{1} << 23;
 
@@ -39,8 +37,9 @@ struct DatagramOffer {
   std::uint64_t token = 0;
   io::DatagramAddress address;
   std::uint16_t room = 0;
-  std::optional<DatagramKey> key;  // encrypts frames to the offering node; set only on TLS links
-  bool rotates_key = false;        // frames use keys that are derived from `key`
+  // The frames to the offering node are encrypted with keys that derive from this one. Only TLS links have
+  // it.
+  std::optional<DatagramKey> key;
   bool operator==(const DatagramOffer&) const = default;
 };
 void encode(const DatagramOffer& offer, std::span<std::byte, DatagramOffer::kBytes> into);

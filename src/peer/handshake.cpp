@@ -9,6 +9,7 @@
 
 #include "esc/base/assert.h"
 #include "esc/base/crc32c.h"
+#include "esc/base/feature_level.h"
 
 namespace esc::peer {
 
@@ -80,7 +81,9 @@ std::string_view cause(Rejection rejection) {
   switch (rejection) {
     case Rejection::none: return "none";
     case Rejection::version:
-      return "one of the two nodes runs a release that is too old for the cluster's feature level";
+      return "one of the two nodes runs a release that is too old for the cluster's feature level, or they "
+             "run "
+             "different releases below feature level 4";
     case Rejection::cluster: return "the nodes belong to different clusters";
     case Rejection::secret: return "the nodes have different cluster secrets";
     case Rejection::unknown_node: return "the connecting node is not a member of the cluster";
@@ -99,7 +102,9 @@ std::string_view fix(Rejection rejection) {
   switch (rejection) {
     case Rejection::none: return "nothing";
     case Rejection::version:
-      return "start the newer release on the older node; a finalized upgrade cannot be rolled back";
+      return "start the newer release on the older node; below feature level 4, back up the data and upgrade "
+             "all "
+             "nodes together; a finalized upgrade cannot be rolled back";
     case Rejection::cluster:
       return "set the same cluster.id on all nodes, or correct the peer addresses in cluster.nodes";
     case Rejection::secret:
@@ -202,9 +207,11 @@ std::optional<Confirm> decode_confirm(std::span<const std::byte, kConfirmBytes> 
   return confirm;
 }
 
-std::uint16_t common_version(const Hello& hello, std::uint16_t version_min, std::uint16_t version_max) {
-  const std::uint16_t highest = std::min(hello.version_max, version_max);
-  return highest >= std::max(hello.version_min, version_min) ? highest : std::uint16_t{0};
+std::uint16_t common_version(Versions peer, Versions own) {
+  const std::uint16_t highest = std::min(peer.max, own.max);
+  const std::uint16_t level = std::max(peer.min, own.min);
+  const bool allowed = level >= kFeatureLevelMin.value() || peer.max == own.max;
+  return allowed && highest >= level ? highest : std::uint16_t{0};
 }
 
 Proof prove(ByteView secret, Role role, const Hello& hello, const Challenge& challenge) {

@@ -248,7 +248,7 @@ Nanos Links::next_deadline() const {
 // --- accepting ---
 
 Rejection Links::evaluate(const Hello& hello) const {
-  if (common_version(hello, version_min_, options_.version_max) == 0) return Rejection::version;
+  if (version_with({hello.version_min, hello.version_max}) == 0) return Rejection::version;
   if (hello.cluster_id != options_.cluster_id) return Rejection::cluster;
   if (hello.to != options_.self) return Rejection::wrong_node;
   if (hello.group != options_.group) return Rejection::wrong_group;
@@ -354,8 +354,7 @@ void Links::try_promote(Peer& peer) {
   peer.active->go_up();
 }
 
-About Links::about_for(std::uint16_t version_max) const {
-  if (version_max < kVersionWithAbout) return {};
+About Links::about() const {
   return {.groups = options_.groups,
           .settled = options_.groups != 0 && options_.settled && options_.settled(),
           .payload_blocks_max = static_cast<std::uint16_t>(options_.payload_bytes_max / kBlockBytes)};

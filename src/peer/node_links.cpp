@@ -23,8 +23,8 @@ NodeLinks::NodeLinks(io::Env env, obs::LogSource log, LinkOptions options,
 
 LinkOptions NodeLinks::complete(LinkOptions options) const {
   options.group = kNodeLink;
-  options.version_min = kLevelOfNodeLinks.value();
-  options.settled = [this] { return level_ >= kLevelOfNodeLinks; };  // only a member learns the level
+  options.version_min = kFeatureLevelMin.value();
+  options.settled = [this] { return level_ >= kFeatureLevelMin; };  // only a member learns the level
   return options;
 }
 
@@ -37,7 +37,7 @@ void NodeLinks::set_nodes(const NodeList& nodes) {
 void NodeLinks::set_level(FeatureLevel level) {
   if (std::exchange(level_, level) == level) return;
   links_.set_version_min(level.value());
-  links_.set_dialing(level >= kLevelOfNodeLinks);
+  links_.set_dialing(level >= kFeatureLevelMin);
 }
 
 bool NodeLinks::send(RpcAddress to, Service service, ByteView payload) {

@@ -200,7 +200,8 @@ void Applier::move_log_start(PartitionId id, ByteView body) {
   if (partition == nullptr || !start) return;
   parts_.expiry.log_start_committed(id);
   // If all records are deleted, every member rolls at this offset, so the last segment can be removed too.
-  if (*start == partition->high_watermark() && parts_.context.level >= kLevelOfQuietExpiry)
+  // The members that applied an entry of feature level 1 did not roll.
+  if (*start == partition->high_watermark() && parts_.context.level > kFeatureLevelFirst)
     partition->log().begin_segment(*start);
   partition->set_log_start(*start);
 }

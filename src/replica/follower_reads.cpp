@@ -7,7 +7,6 @@ namespace esc::replica {
 namespace {
 
 constexpr Nanos kBehindMax = kSecond;
-constexpr FeatureLevel kLevelOfFollowerReads{4};  // followers of earlier releases reject consumers
 
 }  // namespace
 
@@ -31,9 +30,8 @@ bool FollowerReads::allowed() const {
 bool FollowerReads::allowed_at(const raft::Progress& peer) const {
   const RaftGroupContext& context = group_.context;
   const raft::Core& core = group_.log.core();
-  return group_.leading && context.level >= kLevelOfFollowerReads &&
-         core.configuration().is_voter(peer.node) && peer.state == raft::ProgressState::replicate &&
-         peer.next > core.commit_index() &&
+  return group_.leading && core.configuration().is_voter(peer.node) &&
+         peer.state == raft::ProgressState::replicate && peer.next > core.commit_index() &&
          peer.responsive(context.now, context.options.timeouts.heartbeat_interval);
 }
 

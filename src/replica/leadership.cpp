@@ -37,7 +37,9 @@ void Leadership::change(const raft::LeadershipChange& change) {
 }
 
 void Leadership::committed(Index index) {
-  if (noop_index_ == Index(0) || index < noop_index_ || !parts_.catalog.may_lead() || is_outdated()) return;
+  if (noop_index_ == Index(0) || index < noop_index_ || parts_.context.level < serving_level() ||
+      !parts_.catalog.may_lead() || is_outdated())
+    return;
   noop_index_ = Index(0);
   parts_.set_leading(true);
   parts_.participant.begin_leadership();
@@ -45,6 +47,15 @@ void Leadership::committed(Index index) {
   const RaftGroupId group = context.options.id;
   context.logger.info("group_leading", {{"group", group}, {"term", noop_term_}, {"commit", index}});
   context.listener.on_leading(group, noop_term_);
+}
+
+FeatureLevel Leadership::serving_level() const {
+  return std::min(kFeatureLevelMin, parts_.context.options.level_max);
+}
+
+// The earlier entries must be applied first, because one of them may raise the level.
+void Leadership::raise_old_level() {
+  if (noop_index_ != Index(0) && parts_.commit >= noop_index_) parts_.proposals.raise_level(serving_level());
 }
 
 void Leadership::lose() {

@@ -7,6 +7,7 @@
 // Threading: the Raft group's CPU core.
 #pragma once
 
+#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
 #include "esc/obs/log.h"
@@ -22,6 +23,8 @@ class Leadership {
 
   void change(const raft::LeadershipChange& change);
   void committed(Index index);
+  // Proposes kFeatureLevelMin if this node is the elected leader of a Raft group below that level.
+  void raise_old_level();
   // Steps down and discards the entries that were not yet proposed to raft::Core. Proposed entries stay in
   // the Raft log, where the next leader commits or truncates them.
   void lose();
@@ -46,6 +49,8 @@ class Leadership {
   [[nodiscard]] bool handed_over() const;
 
  private:
+  // Returns kFeatureLevelMin, unless a test emulates an older release.
+  [[nodiscard]] FeatureLevel serving_level() const;
   [[nodiscard]] bool stays(NodeId node) const;
   // Returns true if the members have moved since this replica last took part (placement_rules.h).
   [[nodiscard]] bool is_outdated() const;

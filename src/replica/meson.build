@@ -16,5 +16,5 @@ module_sources = files(
     'split/child_replica.cpp', 'split/splitter.cpp',
     'transactions/leader_branches.cpp', 'transactions/branches.cpp',
 )
-module_needs = ['base', 'obs', 'raft', 'wire', 'logfmt', 'dedup', 'io', 'wal', 'store', 'peer', 'txn']
+module_needs = ['base', 'obs', 'migration', 'raft', 'wire', 'logfmt', 'dedup', 'io', 'wal', 'store', 'peer', 'txn']
 module_deps = [dep_fmt]

@@ -185,16 +185,11 @@ std::expected<std::uint64_t, Errc> Proposals::write(Partition& partition, const 
 std::expected<Index, Errc> Proposals::append_command(logfmt::EntryKind kind, PartitionId partition,
                                                      ByteView body) {
   if (const Errc code = rejection(); code != Errc::ok) return std::unexpected(code);
-  if (logfmt::since(kind) > group_.context.level && kind != logfmt::EntryKind::level)
-    return std::unexpected(Errc::unsupported);
+  if (logfmt::since(kind) > group_.context.level) return std::unexpected(Errc::unsupported);
   if (const Partition* const target = group_.partitions.find(partition);
       target != nullptr && target->leaving())
     return std::unexpected(Errc::not_leader);
   return group_.log.append(kind, partition, body);
-}
-
-FeatureLevel Proposals::level() const {
-  return group_.context.level;
 }
 
 std::expected<Index, Errc> Proposals::set_log_start(PartitionId id, Offset start) {
@@ -225,8 +220,9 @@ std::expected<Index, Errc> Proposals::skip_foreign_producer_ids() {
 void Proposals::raise_level(FeatureLevel level) {
   const RaftGroupContext& context = group_.context;
   ESC_ASSERT(level <= context.options.level_max);
-  if (!group_.leading || level <= std::max(context.level, level_proposed_)) return;
-  if (append_command(logfmt::EntryKind::level, PartitionId(0), encode_level(level))) level_proposed_ = level;
+  if (level <= std::max(context.level, level_proposed_) || context.failed || context.shutting_down) return;
+  if (group_.log.append(logfmt::EntryKind::level, PartitionId(0), encode_level(level)))
+    level_proposed_ = level;
 }
 
 bool Proposals::propose_catalog_fence() {

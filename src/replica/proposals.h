@@ -32,10 +32,10 @@ class Proposals final : public CommandLog {
                                            const txn::Writer* writer) const;
   [[nodiscard]] std::expected<Index, Errc> append_command(logfmt::EntryKind kind, PartitionId partition,
                                                           ByteView body) override;
-  [[nodiscard]] FeatureLevel level() const override;
   [[nodiscard]] std::expected<Index, Errc> set_log_start(PartitionId id, Offset start);
   [[nodiscard]] std::expected<std::int64_t, Errc> take_producer_id();
   [[nodiscard]] std::expected<Index, Errc> skip_foreign_producer_ids();
+  // Requires an elected leader, which need not serve yet.
   void raise_level(FeatureLevel level);
   bool propose_catalog_fence();
   void lose_leadership() {

@@ -88,6 +88,7 @@ std::uint32_t RaftGroup::do_work(Nanos now) {
   if (failed) return 1;
   parts.log.tick(now);
   parts.timekeeper.do_work(now);
+  parts.leadership.raise_old_level();
   work += parts.log.submit(now);
   work += parts.write_segments();
   parts.log.reclaim_apart();
@@ -234,7 +235,7 @@ std::expected<Index, Errc> RaftGroup::skip_foreign_producer_ids() {
 }
 
 void RaftGroup::raise_level(FeatureLevel level) {
-  parts_->proposals.raise_level(level);
+  if (leading()) parts_->proposals.raise_level(level);
 }
 
 FeatureLevel RaftGroup::level() const {
@@ -361,6 +362,8 @@ void RaftGroup::hurry_balance() {
 
 void RaftGroup::set_catalog_state(const CatalogState& state) {
   parts_->catalog.set_state(state);
+  if (parts_->peers != nullptr && state.level >= kFeatureLevelMin)
+    parts_->peers->set_version_min(kFeatureLevelMin);
   parts_->leadership.committed(parts_->commit);
 }
 

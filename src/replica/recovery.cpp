@@ -91,7 +91,7 @@ void Recovery::activate(Nanos now) {
   const WallMs expiry_ms = checkpoint_.log_ms > 0 ? checkpoint_.log_ms : certain_time_;
   parts_.context.clock.begin({newest_time_, expiry_ms, checkpoint_.clock_steps_ms}, now);
   parts_.log.release_through(checkpoint_.through);
-  parts_.checkpointer.recovered(checkpoint_.through, now);
+  parts_.checkpointer.recovered(checkpoint_, now);
   open_links();
   parts_.timekeeper.do_work(now);
 }
@@ -117,7 +117,7 @@ Status Recovery::load_checkpoint() {
   parts_.catalog.adopt_fence(checkpoint_.catalog_fence);
   parts_.partitions.highest_id().raise_to(checkpoint_.partition_max);
   parts_.partitions.highest_id().checkpointed(checkpoint_.through);
-  if (Status status = context.state_machines.load(checkpoint_); !status)
+  if (Status status = context.state_machines.load(checkpoint_.sections); !status)
     return fail(Errc::unsupported, std::move(status.error().message));  // the checksum was valid
   for (const CheckpointPartition& record : checkpoint_.partitions) {
     const auto partition = parts_.partitions.open(record.identity, record.state);

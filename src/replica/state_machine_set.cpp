@@ -31,18 +31,6 @@ bool StateMachineSet::save_some() const {
   return std::ranges::all_of(state_.machines, &StateMachine::save_some);
 }
 
-std::vector<std::byte> StateMachineSet::save_metadata() const {
-  StateSections sections;
-  for (const StateMachine* const machine : state_.machines) machine->save(sections[machine->table()]);
-  return encode_metadata(std::move(sections));
-}
-
-Status StateMachineSet::load(const Checkpoint& checkpoint) const {
-  if (checkpoint.level >= kLevelOfStateRecords) return load(checkpoint.sections);
-  const auto sections = decode_metadata(checkpoint.metadata);
-  return sections ? load(*sections) : std::unexpected(sections.error());
-}
-
 Status StateMachineSet::load(const StateSections& sections) const {
   for (const auto& [table, state] : sections) {
     if (owner_of(table) != nullptr) continue;

@@ -19,10 +19,8 @@ class StateMachineSet {
 
   void begin_saving(StateRecords& out, bool everything) const;
   [[nodiscard]] bool save_some() const;
-  // Returns Checkpoint::metadata, for a checkpoint below feature level 4.
-  [[nodiscard]] std::vector<std::byte> save_metadata() const;
   // Fails without a change if the checkpoint has a section that no state machine owns.
-  [[nodiscard]] Status load(const Checkpoint& checkpoint) const;
+  [[nodiscard]] Status load(const StateSections& sections) const;
 
   void leadership_gained(CommandLog& log) const;
   void leadership_lost() const;
@@ -32,7 +30,6 @@ class StateMachineSet {
 
  private:
   [[nodiscard]] StateMachine* owner_of(StateTable table) const;
-  [[nodiscard]] Status load(const StateSections& sections) const;
 
   ReplicatedState state_;
 };

@@ -178,7 +178,7 @@ void Shard::on_accepted(io::AcceptedSocket socket) {
 
 void Shard::open_peer_listener() {
   if (options_.core != CoreId(0) || options_.peers.empty()) return;
-  if (options_.group.level_max >= peer::kLevelOfNodeLinks) open_node_links();
+  open_node_links();
   peer_listener_ = std::make_unique<PeerListener>(env_, log_, [this](std::unique_ptr<PeerHandoff> visit) {
     const RaftGroupId group = visit->hello.group;
     if (group == peer::kNodeLink && node_links_ != nullptr)
@@ -511,13 +511,9 @@ void Shard::look_for_users() {
       options_.broker.authorization == catalog::AuthorizationMode::on ||
       std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::requires_authentication);
   if (!needed || *present || options_.broker.token_may_administer()) return;
-  const bool too_early = broker_.context().cluster().level() < FeatureLevel(3);
   const std::string fix =
-      too_early
-          ? "first run esctl cluster upgrade --finalize, which must reach every node without authentication; "
-            "until then, disable authentication and authorization in the [kafka] section"
-          : "run this command on this machine, as root or as the user that runs escd: esctl user --socket " +
-                options_.own_socket + " create NAME --administrator";
+      "run this command on this machine, as root or as the user that runs escd: esctl user --socket " +
+      options_.own_socket + " create NAME --administrator";
   log_.warn("no_users", {{"cause", "authentication is required, but no user exists yet"}, {"fix", fix}});
 }
 

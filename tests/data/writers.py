@@ -96,7 +96,8 @@ def write_mirrored(context: Context) -> Contents:
 def upgrade(context: Context, earlier: str) -> Archive:
     """Starts the programs on the cluster of an earlier release."""
     archive = Archive(context, f"{earlier}/cluster", hosts=HOSTS[:3])
-    archive.start()
+    archive.cluster.start()
+    archive.check_level()
     return archive
 
 

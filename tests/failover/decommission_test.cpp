@@ -34,7 +34,7 @@ struct ShrinkingCluster : Cluster {
 
 // Node 1 rejoins Raft group 0 with a new disk, while the disks of the other Raft group hang.
 TEST(Decommission, a_controller_that_has_not_joined_a_raft_group_waits_for_it) {
-  for (const FeatureLevel level : {FeatureLevel(3), kFeatureLevelMax}) {
+  for (const FeatureLevel level : {kFeatureLevelMin, kFeatureLevelMax}) {
     SCOPED_TRACE(level.value());
     ShrinkingCluster cluster({.nodes = 5, .cores = 2, .groups = 2});
     for (const auto& host : cluster.nodes()) {

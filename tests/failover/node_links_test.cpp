@@ -135,18 +135,5 @@ TEST_F(NodeLinks, a_report_has_the_bytes_of_each_replica_and_the_clock) {
   EXPECT_LE(std::abs(report->wall_ms - broker_of(leader()).context().env().clock.wall_ms()), 1100);
 }
 
-TEST_F(NodeLinks, no_node_link_opens_while_one_node_runs_an_earlier_release) {
-  start(kTwoCores, [](const Host& host, shard::ShardOptions& options) {
-    if (host.number() == 3) options.group.level_max = FeatureLevel(3);
-  });
-  cluster().run_for(3 * kSecond);
-  EXPECT_TRUE(gets_producer_id(broker_of(follower(0), 1)));
-  for (const auto& host : cluster().nodes()) {
-    EXPECT_EQ(cluster().count_log(*host, "peer_", "group=-1"), 0U);
-    EXPECT_EQ(metrics_of(*host).node_reports.value(), 0);
-    EXPECT_EQ(broker_of(*host).context().cluster().group(group()).in_sync.size(), 3U);
-  }
-}
-
 }  // namespace
 }  // namespace esc::failover

@@ -29,7 +29,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   encode_checkpoint(*read, again);
   if (again != written) std::abort();
   static_cast<void>(expand_state(*checkpoint, {}, "checkpoint"));
-  static_cast<void>(decode_metadata(checkpoint->metadata));
   return 0;
 }
 

@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <vector>
 
-#include "../../src/replica/memory/producer_table.h"
+#include "../replica/producer_bytes.h"
 
 namespace esc::replica {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -11,8 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const PartitionId partition(3);
   ProducerTable table(1024);
   if (!table.load(partition, bytes)) return 0;
-  std::vector<std::byte> again;
-  table.save(partition, again);
+  const std::vector<std::byte> again = producer_bytes(table, partition);
   ProducerTable copy(1024);
   if (!copy.load(partition, again) || copy.size() != table.size()) std::abort();
   table.finish_load();

@@ -92,6 +92,7 @@ TEST(Frame, an_impossible_header_with_a_right_checksum_is_damaged) {
     return read_frame_header(bytes, read);
   };
   EXPECT_EQ(state_with([](FrameHeader&) {}), HeaderState::valid);
+  EXPECT_EQ(state_with([](FrameHeader& h) { h.version = 1; }), HeaderState::unsupported);
   EXPECT_EQ(state_with([](FrameHeader& h) { h.version = 3; }), HeaderState::unsupported);
   EXPECT_EQ(state_with([](FrameHeader& h) { h.payload_bytes = UINT32_MAX; }), HeaderState::damaged);
   EXPECT_EQ(state_with([](FrameHeader& h) { h.durable_lsn = h.lsn; }), HeaderState::damaged);

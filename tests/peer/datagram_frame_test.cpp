@@ -2,6 +2,7 @@
 #include "../../src/peer/datagram_frame.h"
 
 #include <gtest/gtest.h>
+#include <openssl/evp.h>
 
 #include <string>
 #include <vector>
@@ -44,14 +45,11 @@ TEST(LaneFrame, an_offer_has_these_bytes) {
   const DatagramOffer keyed = with_key();
   encode(keyed, bytes);
   EXPECT_EQ(decode_offer(bytes), keyed);
-  EXPECT_EQ(bytes[22], std::byte{1});
-  DatagramOffer rotating = keyed;
-  rotating.rotates_key = true;
-  encode(rotating, bytes);
   EXPECT_EQ(bytes[22], std::byte{2});
-  EXPECT_EQ(decode_offer(bytes), rotating);
-  bytes[22] = std::byte{3};
-  EXPECT_EQ(decode_offer(bytes), std::nullopt) << "another cipher";
+  for (const std::byte cipher : {std::byte{1}, std::byte{3}}) {
+    bytes[22] = cipher;
+    EXPECT_EQ(decode_offer(bytes), std::nullopt) << "another cipher";
+  }
 }
 
 TEST(LaneFrame, a_plain_frame_has_these_bytes) {
@@ -104,7 +102,6 @@ TEST(LaneFrame, with_a_key_nobody_else_reads_or_writes) {
 TEST(LaneFrame, the_key_rotates_with_the_serial_and_frames_may_come_in_any_order) {
   DatagramOffer offer = kPlain;
   offer.key = DatagramKey{};
-  offer.rotates_key = true;
   FrameSeal out(offer, FrameSeal::Use::write, kFramesPerDatagramKey - 2);
   const std::vector<std::byte> before = written(out);
   const std::vector<std::byte> after = written(out);
@@ -120,13 +117,21 @@ TEST(LaneFrame, the_key_rotates_with_the_serial_and_frames_may_come_in_any_order
   EXPECT_FALSE(accepts(in, other_serial));
   EXPECT_TRUE(accepts(in, after));
 
-  // The key of epoch 1, from Python's hmac module. An offer of version 3 uses its key for every serial.
-  store_be(offer.key->data(), std::uint64_t{0x4564293287052526});
-  store_be(offer.key->data() + 8, std::uint64_t{0x1935930d25eabf7c});
-  offer.rotates_key = false;
-  FrameSeal fixed(offer, FrameSeal::Use::read);
-  EXPECT_TRUE(accepts(fixed, after));
-  EXPECT_FALSE(accepts(fixed, before));
+  // The key of epoch 1, from Python's hmac module, decrypts the body as AES-GCM's counter mode does.
+  std::array<unsigned char, 16> key{};
+  store_be(reinterpret_cast<std::byte*>(key.data()), std::uint64_t{0x4564293287052526});
+  store_be(reinterpret_cast<std::byte*>(key.data()) + 8, std::uint64_t{0x1935930d25eabf7c});
+  std::array<unsigned char, 16> counter{};
+  std::memcpy(counter.data(), after.data() + 8, sizeof(std::uint64_t));  // the serial
+  counter.back() = 2;
+  const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> cipher(EVP_CIPHER_CTX_new(),
+                                                                               &EVP_CIPHER_CTX_free);
+  std::string body(as_text(after).substr(kFrameHeadBytes, kSecretEvent.size()));
+  auto* const text = reinterpret_cast<unsigned char*>(body.data());
+  int count = 0;
+  ASSERT_EQ(EVP_DecryptInit_ex2(cipher.get(), EVP_aes_128_ctr(), key.data(), counter.data(), nullptr), 1);
+  ASSERT_EQ(EVP_DecryptUpdate(cipher.get(), text, &count, text, static_cast<int>(body.size())), 1);
+  EXPECT_EQ(body, kSecretEvent);
 }
 
 }  // namespace

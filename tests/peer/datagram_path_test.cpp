@@ -21,7 +21,6 @@ constexpr std::uint16_t kNumbered = 64;
 
 struct Kind {
   std::uint32_t room = 1472;  // maximum datagram size; 0 disables the datagram path
-  std::uint16_t version = 3;
   InjectedBug injected_bug = InjectedBug::none;
   Nanos pause_max = 400 * kMicrosecond;  // between sends
   bool large = true;                     // also send messages too large for the datagram path
@@ -54,7 +53,6 @@ struct Talker : LinkHandler, HelloHandler {
               {.cluster_id = 1,
                .self = NodeId(number),
                .secret = "sesame",
-               .version_max = kind.version,
                .payload_bytes_max = 64 * 1024,
                .retry_min = kMillisecond,
                .retry_max = kMillisecond,
@@ -262,14 +260,12 @@ TEST(DatagramPath, a_longer_way_gets_more_patience) {
   EXPECT_EQ(pair.low.metrics.resent_late.value(), 0u);
 }
 
-TEST(DatagramPath, nodes_without_one_and_older_ones_stay_on_tcp) {
-  for (const Kind& other : {Kind{.room = 0}, Kind{.version = 2}}) {
-    LanePair pair(1, {}, {}, other);
-    pair.clock.run_for(50 * kMillisecond);
-    EXPECT_EQ(pair.finish(), "");
-    EXPECT_GT(pair.high.last_received, 100u);
-    EXPECT_EQ(pair.low.metrics.small_by_datagram.value() + pair.high.metrics.small_by_datagram.value(), 0u);
-  }
+TEST(DatagramPath, nodes_without_one_stay_on_tcp) {
+  LanePair pair(1, {}, {}, {.room = 0});
+  pair.clock.run_for(50 * kMillisecond);
+  EXPECT_EQ(pair.finish(), "");
+  EXPECT_GT(pair.high.last_received, 100u);
+  EXPECT_EQ(pair.low.metrics.small_by_datagram.value() + pair.high.metrics.small_by_datagram.value(), 0u);
 }
 
 }  // namespace

@@ -135,10 +135,18 @@ TEST(Handshake, unknown_refusals_and_reserved_bytes_are_malformed_even_with_a_ri
 }
 
 TEST(Handshake, the_highest_common_version_is_chosen) {
-  EXPECT_EQ(common_version(hello(), 1, 1), 1);
-  EXPECT_EQ(common_version(hello(), 2, 9), 3);
-  EXPECT_EQ(common_version(hello(), 3, 3), 3);
-  EXPECT_EQ(common_version(hello(), 4, 9), 0);
+  EXPECT_EQ(common_version({4, 4}, {4, 5}), 4);
+  EXPECT_EQ(common_version({4, 6}, {5, 5}), 5);
+  EXPECT_EQ(common_version({4, 4}, {5, 5}), 0);
+}
+
+TEST(Handshake, different_releases_connect_only_if_one_side_knows_feature_level_4) {
+  EXPECT_EQ(common_version({1, 5}, {3, 5}), 5);
+  EXPECT_EQ(common_version({3, 4}, {3, 5}), 0);
+  EXPECT_EQ(common_version({3, 4}, {4, 5}), 4);
+  EXPECT_EQ(common_version({4, 4}, {1, 5}), 4);
+  EXPECT_EQ(common_version({3, 3}, {3, 5}), 0);
+  EXPECT_EQ(common_version({3, 3}, {4, 5}), 0);
 }
 
 TEST(Handshake, a_proof_fits_one_secret_role_and_conversation_only) {

@@ -77,7 +77,6 @@ TEST(Links, a_mebibyte_in_many_pieces_arrives_whole_in_both_directions_at_once) 
 TEST(Links, tell_what_both_nodes_take) {
   World world;
   std::array options = {World::options(1), World::options(2)};
-  for (LinkOptions& each : options) each.version_max = kVersionWithAbout;
   options[1].payload_bytes_max = 96 * 1024;
   Node& low = world.add(options[0]);
   Node& high = world.add(options[1]);

@@ -27,7 +27,7 @@ struct LinkingNode final : HelloHandler {
 
   static LinkOptions options_for(std::uint32_t number) {
     LinkOptions options = World::options(number);
-    options.version_max = kLevelOfNodeLinks.value();
+    options.version_max = kFeatureLevelMin.value();
     options.ask_after = 10 * kMillisecond;
     return options;
   }
@@ -66,7 +66,7 @@ class NodeLinksTest : public testing::Test {
   }
   // Only `knowing` learns the feature level.
   bool connect(LinkingNode& knowing) {
-    knowing.links.set_level(kLevelOfNodeLinks);
+    knowing.links.set_level(kFeatureLevelMin);
     return run_until([&] { return low.links.up(NodeId(2)) && high.links.up(NodeId(1)); });
   }
 

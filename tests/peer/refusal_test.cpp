@@ -107,7 +107,6 @@ TEST_F(Rejected, a_wrong_group) {
 
 LinkOptions with_groups(std::uint32_t self, std::uint16_t groups, bool settled) {
   LinkOptions options = World::options(self);
-  options.version_max = 2;
   options.groups = groups;
   options.settled = [settled] { return settled; };
   return options;

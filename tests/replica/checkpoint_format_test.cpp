@@ -2,16 +2,22 @@
 
 #include <gtest/gtest.h>
 
-#include <functional>
-
 #include "../../src/replica/log/state_format.h"
 #include "esc/base/crc32c.h"
+#include "esc/base/fields.h"
 
 namespace esc::replica {
 namespace {
 
-Checkpoint example() {
+// Has only the fields that the feature level stores.
+Checkpoint example(FeatureLevel level = kFeatureLevelMin) {
+  const auto since = [&](std::uint16_t first, WallMs value, WallMs absent) {
+    return level.value() >= first ? value : absent;
+  };
   Checkpoint checkpoint;
+  checkpoint.level = level;
+  checkpoint.upgraded_ms = since(2, 1'800'000'000'000, 0);
+  checkpoint.log_ms = since(2, 1'900'000'000'000, 0);
   checkpoint.group = RaftGroupId(3);
   checkpoint.through = Index(77);
   checkpoint.through_term = Term(4);
@@ -21,169 +27,132 @@ Checkpoint example() {
   checkpoint.configuration.set_incarnation(NodeId(1), raft::Incarnation(0x0123456789abcdef));
   checkpoint.configuration.set_incarnation(NodeId(4), raft::Incarnation(77));
   checkpoint.installed = true;
+  checkpoint.partition_max = PartitionId(11);
   checkpoint.producer_ids = 3000;
-  checkpoint.metadata = {std::byte{1}, std::byte{2}};
-  CheckpointPartition partition;
-  partition.identity.id = PartitionId(9);
-  partition.identity.topic = "orders";
-  partition.identity.index = 2;
-  partition.identity.segment_bytes = 1 << 20;
+  checkpoint.sections[StateTable::consumer_groups] = {std::byte{1}, std::byte{2}};
+  if (level >= FeatureLevel(3)) {
+    checkpoint.sections[StateTable::transactional_ids] = {std::byte{3}};
+    checkpoint.branches = {std::byte{4}};
+  }
+  CheckpointPartition& partition = checkpoint.partitions.emplace_back();
+  partition.identity = {PartitionId(9), {}, "orders", 2, 1 << 20, 3'600'000};
   partition.state.log_start_offset = Offset(10);
   partition.state.next_offset = Offset(1000);
-  partition.identity.segment_ms = 3'600'000;
   partition.state.segments = {{Offset(10), 4096, 3, 1'600'000'000'000}, {Offset(500), 123}};
+  partition.state.segments[1].appended_ms = since(2, 1'800'000'000'001, -1);
   partition.state.compacted_until = Offset(480);
   partition.state.tombstones_until = 1'700'000'000'000;
   partition.memory_through = Index(80);
   partition.memory = {std::byte{7}, std::byte{8}, std::byte{9}};
-  checkpoint.partitions.push_back(partition);
   return checkpoint;
 }
 
-std::vector<std::byte> encoded() {
-  std::vector<std::byte> bytes;
-  encode_checkpoint(example(), bytes);
-  return bytes;
-}
-
-TEST(CheckpointFormat, reads_back_what_was_written) {
-  const auto decoded = decode_checkpoint(encoded(), "x");
-  ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  std::vector<std::byte> again;
-  encode_checkpoint(*decoded, again);
-  EXPECT_EQ(again, encoded());
-  EXPECT_EQ(decoded->partitions[0].state.segments[1].bytes, 123u);
-  EXPECT_EQ(decoded->partitions[0].state.segments[0].generation, 3u);
-  EXPECT_EQ(decoded->partitions[0].state.segments[0].first_timestamp, 1'600'000'000'000);
-  EXPECT_EQ(decoded->partitions[0].identity.segment_ms, 3'600'000);
-  EXPECT_EQ(decoded->partitions[0].state.compacted_until, Offset(480));
-  EXPECT_EQ(decoded->producer_ids, 3000u);
-  EXPECT_EQ(decoded->partitions[0].memory_through, Index(80));
-  EXPECT_EQ(decoded->partitions[0].memory, example().partitions[0].memory);
-}
-
-TEST(CheckpointFormat, of_level_1_it_is_one_that_release_0_1_0_reads) {
-  EXPECT_EQ(load_le<std::uint32_t>(encoded().data() + 8), 5u);
-  const auto decoded = decode_checkpoint(encoded(), "x", FeatureLevel(1));
-  ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  EXPECT_EQ(decoded->level, FeatureLevel(1));
-}
-
-TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
-  Checkpoint checkpoint = example();
-  checkpoint.level = FeatureLevel(3);
-  checkpoint.upgraded_ms = 1'800'000'000'000;
-  checkpoint.log_ms = 1'900'000'000'000;
-  checkpoint.partitions[0].state.segments[1].appended_ms = 1'800'000'000'001;
-  std::vector<std::byte> bytes;
-  encode_checkpoint(checkpoint, bytes);
-  const auto decoded = decode_checkpoint(bytes, "x");
-  ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  EXPECT_EQ(decoded->level, FeatureLevel(3));
-  EXPECT_EQ(decoded->upgraded_ms, 1'800'000'000'000);
-  EXPECT_EQ(decoded->log_ms, 1'900'000'000'000);
-  EXPECT_EQ(decoded->partitions[0].state.segments[1].appended_ms, 1'800'000'000'001);
-  EXPECT_EQ(decoded->partitions.size(), 1u);
-  const auto rejected = decode_checkpoint(bytes, "x", FeatureLevel(1));
-  ASSERT_FALSE(rejected.has_value());
-  EXPECT_EQ(rejected.error().code, Errc::unsupported);
-  EXPECT_NE(rejected.error().message.find("start the newer release"), std::string::npos);
-}
-
-TEST(CheckpointFormat, at_level_4_the_partitions_come_from_state_records) {
-  Checkpoint checkpoint = example();
-  CheckpointPartition& partition = checkpoint.partitions[0];
-  partition.state.segments[1].appended_ms = 1'800'000'000'001;
+std::vector<std::byte> encoded(Checkpoint checkpoint = example()) {
   StateRecords records;
+  for (const auto& [table, state] : checkpoint.sections)
+    records.put(table, {}, [&](std::vector<std::byte>& out) { ByteWriter(out).bytes(state); });
+  const CheckpointPartition& partition = checkpoint.partitions.at(0);
   records.put(StateTable::partitions, state_key(partition.identity.id),
               [&](std::vector<std::byte>& out) { encode_partition_value(partition, out); });
   for (const auto& segment : partition.state.segments) {
     records.put(StateTable::segments, state_key(partition.identity.id, segment.base_offset.value()),
                 [&](std::vector<std::byte>& out) { encode_segment_value(segment, checkpoint.level, out); });
   }
-  checkpoint.level = kLevelOfStateRecords;
-  checkpoint.state = {.through = Index(1'000'000), .tail = records.bytes()};
+  checkpoint.state.tail = records.bytes();
   std::vector<std::byte> bytes;
   encode_checkpoint(checkpoint, bytes);
-  auto decoded = decode_checkpoint(bytes, "x");
-  ASSERT_TRUE(decoded.has_value() && expand_state(*decoded, {}, "x").has_value());
-  ASSERT_EQ(decoded->partitions.size(), 1u);
-  EXPECT_EQ(decoded->partitions[0].state.segments, partition.state.segments);
-  EXPECT_EQ(decoded->partitions[0].memory, partition.memory);
-  EXPECT_EQ(decoded->partitions[0].memory_through, Index(1'000'000));
-  EXPECT_EQ(decode_checkpoint(bytes, "x", FeatureLevel(3)).error().code, Errc::unsupported);
+  return bytes;
 }
 
-// The same without producer ids and memory, and members without incarnations.
-std::vector<std::byte> encoded_by_version_2() {
+// The body that releases 0.1.0 to 0.4.0 wrote below feature level 4.
+std::vector<std::byte> old_body(Checkpoint old) {
+  const bool has_level = old.level > kFeatureLevelFirst;
+  std::vector<std::byte> body;
+  ByteWriter writer(body);
+  const auto write = [&](const auto&... fields) { (write_fields(writer, fields), ...); };
+  if (has_level) write(old.level, old.upgraded_ms);
+  write(old.group, old.through, old.through_term);
+  encode_configuration(old.configuration, writer);
+  std::vector<std::vector<std::byte>> sections{{}, old.sections[StateTable::consumer_groups]};
+  if (!old.branches.empty()) sections.push_back(old.sections[StateTable::transactional_ids]);
+  std::vector<std::byte> metadata;
+  ByteWriter metadata_writer(metadata);
+  write_fields(metadata_writer, sections);
+  const auto& [identity, state, memory_through, memory] = old.partitions.at(0);
+  write(old.installed, old.partition_max, old.producer_ids, metadata, std::uint32_t{1});
+  write(identity.id, identity.topic_id, identity.index, identity.segment_bytes, identity.topic);
+  write(state.log_start_offset, state.next_offset, static_cast<std::uint32_t>(state.segments.size()));
+  for (const auto& segment : state.segments) {
+    write(segment.base_offset, segment.bytes, segment.generation, segment.first_timestamp);
+    if (has_level) write(segment.appended_ms);
+  }
+  write(identity.segment_ms, state.compacted_until, state.tombstones_until, memory_through, memory);
+  if (has_level) write(old.log_ms);
+  if (!old.branches.empty()) write(old.branches);
+  return body;
+}
+
+std::vector<std::byte> file_of(std::uint32_t version, ByteView body) {
+  std::vector<std::byte> file;
+  ByteWriter writer(file);
+  writer.bytes(as_bytes(std::string_view("ESCCPKT1")));
+  writer.number(version);
+  writer.blob(body);
+  writer.number(crc32c(file));
+  return file;
+}
+
+Checkpoint expanded(ByteView file) {
+  Checkpoint checkpoint = decode_checkpoint(file, "x").value();
+  EXPECT_TRUE(expand_state(checkpoint, {}, "x").has_value());
+  return checkpoint;
+}
+
+TEST(CheckpointFormat, reads_back_what_was_written) {
+  const Checkpoint decoded = expanded(encoded());
+  EXPECT_EQ(encoded(decoded), encoded());
+  EXPECT_EQ(decoded.partitions.at(0).state.segments, example().partitions[0].state.segments);
+  EXPECT_EQ(decoded.partitions[0].memory, example().partitions[0].memory);
+  EXPECT_EQ(decoded.sections, example().sections);
+}
+
+TEST(CheckpointFormat, the_derived_state_is_as_new_as_the_state_records) {
   Checkpoint checkpoint = example();
-  checkpoint.producer_ids = 0;
-  checkpoint.metadata.clear();
-  checkpoint.partitions.clear();
-  std::vector<std::byte> bytes;
-  encode_checkpoint(checkpoint, bytes);
-  bytes.resize(bytes.size() - 4 - 4 - 4 - 8);  // checksum, partitions, metadata, producer ids
-  bytes.resize(bytes.size() + 4 + 4);
-  // Two voters and a learner: the counts lie at 36 and 64, each member is u32 node, u64 incarnation.
-  for (const std::ptrdiff_t at : {72, 56, 44}) bytes.erase(bytes.begin() + at, bytes.begin() + at + 8);
-  store_le(bytes.data() + 8, std::uint32_t{2});
-  store_le(bytes.data() + 12, static_cast<std::uint32_t>(bytes.size() - 16));
-  ByteWriter(bytes).number(crc32c(bytes));
-  return bytes;
+  checkpoint.state.through = Index(1'000'000);
+  EXPECT_EQ(expanded(encoded(checkpoint)).partitions.at(0).memory_through, Index(1'000'000));
 }
 
-TEST(CheckpointFormat, version_2_is_read_and_remembers_nothing) {
-  const auto decoded = decode_checkpoint(encoded_by_version_2(), "x");
-  ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  EXPECT_EQ(decoded->through, Index(77));
-  EXPECT_EQ(decoded->producer_ids, 0u);
+TEST(CheckpointFormat, has_the_version_of_release_0_4_0_only_from_level_4) {
+  EXPECT_EQ(load_le<std::uint32_t>(encoded().data() + 8), 6U);
+  const std::vector<std::byte> old = encoded(example(FeatureLevel(3)));
+  EXPECT_EQ(load_le<std::uint32_t>(old.data() + 8), 7U);
+  EXPECT_EQ(expanded(old).level, FeatureLevel(3));
 }
 
-// An older version's file: `remove` takes out what it does not know. Both segments are 28 bytes each, and lie
-// before what goes with the partition: rolling by time (8 bytes), what compaction leaves (16), memory.
-std::vector<std::byte> encoded_by(
-    std::uint32_t version, const std::function<void(std::vector<std::byte>&, std::ptrdiff_t)>& remove) {
-  std::vector<std::byte> bytes = encoded();
-  bytes.resize(bytes.size() - 4);
-  const std::size_t memory = 8 + 4 + example().partitions[0].memory.size();
-  remove(bytes, static_cast<std::ptrdiff_t>(bytes.size() - memory - 16 - 8));
-  store_le(bytes.data() + 8, version);
-  store_le(bytes.data() + 12, static_cast<std::uint32_t>(bytes.size() - 16));
-  ByteWriter(bytes).number(crc32c(bytes));
-  return bytes;
+TEST(CheckpointFormat, of_a_later_level_it_is_refused_with_the_fix) {
+  const auto rejected = decode_checkpoint(encoded(example(kFeatureLevelMax)), "x", kFeatureLevelMin);
+  ASSERT_FALSE(rejected.has_value());
+  EXPECT_EQ(rejected.error().code, Errc::unsupported);
+  EXPECT_TRUE(rejected.error().message.contains("start the newer release"));
 }
 
-TEST(CheckpointFormat, version_4_is_read_and_rolls_by_size_alone) {
-  const auto bytes = encoded_by(4, [](std::vector<std::byte>& all, std::ptrdiff_t end) {
-    all.erase(all.begin() + end - 8, all.begin() + end + 8);
-    all.erase(all.begin() + end - 28 - 8, all.begin() + end - 28);
-  });
-  const auto decoded = decode_checkpoint(bytes, "x");
-  ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  const CheckpointPartition& partition = decoded->partitions.at(0);
-  EXPECT_EQ(partition.identity.segment_ms, -1);
-  ASSERT_EQ(partition.state.segments.size(), 2u);
-  EXPECT_EQ(partition.state.segments[0].generation, 3u);
-  EXPECT_EQ(partition.state.segments[0].first_timestamp, -1);
-  EXPECT_EQ(partition.state.compacted_until, Offset(480));
-  EXPECT_EQ(partition.memory, example().partitions[0].memory);
+TEST(CheckpointFormat, the_layouts_of_levels_1_to_3_are_converted_whole) {
+  for (const FeatureLevel level : {FeatureLevel(1), FeatureLevel(2), FeatureLevel(3)}) {
+    SCOPED_TRACE(level.value());
+    const std::uint32_t version = level == kFeatureLevelFirst ? 5 : 6;
+    const std::vector<std::byte> body = old_body(example(level));
+    EXPECT_EQ(encoded(expanded(file_of(version, body))), encoded(example(level)));
+    // Only the time and the open transactions at the end are optional.
+    std::size_t accepted = 0;
+    for (std::size_t size = 0; size < body.size(); ++size)
+      accepted += decode_checkpoint(file_of(version, ByteView(body).first(size)), "x").has_value() ? 1 : 0;
+    EXPECT_EQ(accepted, level.value() - 1U);
+  }
 }
 
-TEST(CheckpointFormat, version_3_is_read_and_is_not_compacted) {
-  const Checkpoint whole = example();
-  const auto bytes = encoded_by(3, [](std::vector<std::byte>& all, std::ptrdiff_t end) {
-    all.erase(all.begin() + end - 12, all.begin() + end + 8 + 16);
-    all.erase(all.begin() + end - 28 - 12, all.begin() + end - 28);
-  });
-  const auto decoded = decode_checkpoint(bytes, "x");
-  ASSERT_TRUE(decoded.has_value()) << decoded.error().message;
-  const CheckpointPartition& partition = decoded->partitions.at(0);
-  ASSERT_EQ(partition.state.segments.size(), 2u);
-  EXPECT_EQ(partition.state.segments[0].bytes, 4096u);
-  EXPECT_EQ(partition.state.segments[0].generation, 0u);
-  EXPECT_EQ(partition.state.segments[1].base_offset, Offset(500));
-  EXPECT_EQ(partition.state.compacted_until, Offset(0));
-  EXPECT_EQ(partition.memory, whole.partitions[0].memory);
+TEST(CheckpointFormat, a_version_that_no_release_wrote_is_not_treated_as_damage) {
+  for (const std::uint32_t version : {4U, 8U})
+    EXPECT_EQ(decode_checkpoint(file_of(version, {}), "x").error().code, Errc::unsupported);
 }
 
 TEST(CheckpointFormat, every_flipped_bit_is_noticed_and_the_message_names_the_file) {

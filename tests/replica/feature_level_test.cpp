@@ -6,7 +6,7 @@
 namespace esc::replica::test {
 namespace {
 
-constexpr FeatureLevel kOld = kFeatureLevelFirst;
+constexpr FeatureLevel kOld = kFeatureLevelMin;
 constexpr FeatureLevel kNew = kFeatureLevelMax;
 constexpr auto kKindToCome = static_cast<logfmt::EntryKind>(logfmt::kEntryKindMax + 1);
 
@@ -15,6 +15,7 @@ class Levels : public ::testing::Test {
   void SetUp() override {
     world.boot_all();
     ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
+    raise(kOld);
   }
   void raise(FeatureLevel level) {
     world.leader()->group->raise_level(level);
@@ -37,10 +38,9 @@ class Levels : public ::testing::Test {
   ClusterWorld world{3, 5};
 };
 
-TEST_F(Levels, a_log_begins_at_level_1_and_says_what_its_release_can_do) {
+TEST_F(Levels, a_new_log_gets_level_4_and_says_what_its_release_can_do) {
   for (const auto& node : world.nodes) {
-    ASSERT_TRUE(world.run_until([&] { return node->group->commit_index() > Index(0); }));
-    EXPECT_EQ(node->group->level(), kOld);
+    ASSERT_TRUE(world.run_until([&] { return node->group->level() == kOld; }));
     EXPECT_EQ(node->group->begun_at(), kFeatureLevelMax);
     for (const auto& other : world.nodes)
       EXPECT_EQ(node->group->level_max(other->options.node), kFeatureLevelMax);
@@ -72,7 +72,7 @@ TEST_F(Levels, a_log_that_is_kept_whole_says_after_a_stop_who_began_it) {
   EXPECT_EQ(node.group->begun_at(), kFeatureLevelMax);
 }
 
-TEST_F(Levels, who_is_set_back_goes_on_as_long_as_the_level_is_1) {
+TEST_F(Levels, who_is_set_back_goes_on_as_long_as_the_level_is_4) {
   ClusterNode& node = follower();
   world.run_for(kSecond);
   restart_as(node, kOld);
@@ -149,8 +149,8 @@ TEST(Readable, is_what_a_level_has) {
   const auto entry = [](logfmt::EntryKind kind) {
     return logfmt::EntryView{.header = {.kind = kind, .index = 7}, .body = {}};
   };
-  EXPECT_TRUE(readable(entry(logfmt::EntryKind::sequence), kOld));
-  EXPECT_FALSE(readable(entry(logfmt::EntryKind::level), kOld));
+  EXPECT_TRUE(readable(entry(logfmt::EntryKind::sequence), kFeatureLevelFirst));
+  EXPECT_FALSE(readable(entry(logfmt::EntryKind::level), kFeatureLevelFirst));
   EXPECT_TRUE(readable(entry(logfmt::EntryKind::level), kNew));
   EXPECT_FALSE(readable(entry(kKindToCome), kFeatureLevelMax));
   const std::string why = rejection_of(entry(kKindToCome), RaftGroupId(4), kFeatureLevelMax);

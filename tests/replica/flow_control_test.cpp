@@ -9,12 +9,11 @@ namespace {
 // The third node is down, so every commit needs the follower, whose ring has half the leader's size.
 class FlowControl : public ::testing::Test {
  protected:
-  void start(FeatureLevel level) {
+  void start() {
     for (const auto& node : world_.nodes) node->options.wal.bytes_max = 16 * kMiB;
     world_.boot_all();
     ASSERT_TRUE(world_.run_until([&] { return world_.whole(); }));
     leader_ = world_.leader();
-    leader_->group->raise_level(level);
     ASSERT_NO_FATAL_FAILURE(create_partition(world_, kMiB));
     follower_ = &world_.node(leader_->number % 3 + 1);
     follower_->crash();
@@ -51,7 +50,7 @@ class FlowControl : public ::testing::Test {
 };
 
 TEST_F(FlowControl, a_slow_follower_drops_nothing_whatever_the_size_of_the_entries) {
-  ASSERT_NO_FATAL_FAILURE(start(kFeatureLevelMax));
+  ASSERT_NO_FATAL_FAILURE(start());
   for (const auto& [batches, bytes] : {std::pair{1000, 1U}, {60, 8000U}, {15, 30'000U}, {3, 300'000U}}) {
     stall_segments();
     produce(batches, bytes);
@@ -60,17 +59,8 @@ TEST_F(FlowControl, a_slow_follower_drops_nothing_whatever_the_size_of_the_entri
   }
 }
 
-TEST_F(FlowControl, feature_level_3_has_no_window_and_recovers_from_drops) {
-  ASSERT_NO_FATAL_FAILURE(start(FeatureLevel(3)));
-  stall_segments();
-  produce(60, 8000);
-  EXPECT_TRUE(replicated());
-  EXPECT_GT(dropped(), 0u);
-  for (const raft::Progress& peer : leader_->group->core().peers()) EXPECT_FALSE(peer.window);
-}
-
 TEST_F(FlowControl, the_window_reopens_without_periodic_heartbeats) {
-  ASSERT_NO_FATAL_FAILURE(start(kFeatureLevelMax));
+  ASSERT_NO_FATAL_FAILURE(start());
   const auto round = [&] {
     return std::ranges::find(leader_->group->core().peers(), follower_->options.node, &raft::Progress::node)
         ->round;
@@ -82,7 +72,7 @@ TEST_F(FlowControl, the_window_reopens_without_periodic_heartbeats) {
 }
 
 TEST_F(FlowControl, a_ring_full_of_an_earlier_terms_entries_does_not_block_the_next_term) {
-  ASSERT_NO_FATAL_FAILURE(start(kFeatureLevelMax));
+  ASSERT_NO_FATAL_FAILURE(start());
   world_.network.block(follower_->number, leader_->number);
   produce(40, 8000);
   ASSERT_TRUE(world_.run_until([&] { return !leader_->leading(); }));
@@ -93,7 +83,7 @@ TEST_F(FlowControl, a_ring_full_of_an_earlier_terms_entries_does_not_block_the_n
 
 // The leader has no acknowledgment for the entries, and the follower has no memory to receive them again.
 TEST_F(FlowControl, a_follower_that_restarts_with_a_full_ring_continues_in_the_same_term) {
-  ASSERT_NO_FATAL_FAILURE(start(kFeatureLevelMax));
+  ASSERT_NO_FATAL_FAILURE(start());
   const Term term = leader_->group->core().term();
   world_.network.block(follower_->number, leader_->number);
   produce(40, 8000);
@@ -110,7 +100,7 @@ TEST_F(FlowControl, a_follower_that_restarts_with_a_full_ring_continues_in_the_s
 
 // The positions are in the message header, the entry header, the batch's leader epoch and its records.
 TEST_F(FlowControl, a_bit_that_flips_on_the_link_is_never_acknowledged) {
-  ASSERT_NO_FATAL_FAILURE(start(kFeatureLevelMax));
+  ASSERT_NO_FATAL_FAILURE(start());
   for (const std::size_t position : {72U, 192U + 24, 192U + 32 + 15, 1000U, 20'000U}) {
     ASSERT_TRUE(world_.run_until([&] { return leader_->leading(); }));
     produce(1, 25'000);

@@ -55,14 +55,6 @@ TEST(LongEntries, wait_for_each_other_and_not_for_ever) {
   world.append_eventually(kOne, 1, kLongBytes);
 }
 
-TEST(LongEntries, are_refused_as_long_as_nodes_may_be_set_back_to_a_release_without_them) {
-  World world(4);
-  ASSERT_NO_FATAL_FAILURE(world.open_and_lead());
-  ASSERT_NO_FATAL_FAILURE(world.create(kOne));
-  ASSERT_EQ(world.group->level(), kFeatureLevelFirst);
-  EXPECT_EQ(world.append(kOne, 1, kLongBytes), Errc::too_large);
-}
-
 TEST(LongEntries, a_node_starts_with_smaller_frames_than_its_log_has) {
   World world(5);
   ASSERT_NO_FATAL_FAILURE(world.open_and_lead());

@@ -17,7 +17,6 @@ class MirroredPartition : public ::testing::Test {
     world.boot_all();
     ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
     ASSERT_NO_FATAL_FAILURE(create_partition(world, 16 * kKiB));
-    group().raise_level(FeatureLevel(4));
     settle();
     ASSERT_TRUE(group().propose_mirror_state(kLogged, kFollowing).has_value());
     settle();

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "esc/base/prng.h"
+#include "producer_bytes.h"
 
 namespace esc::replica {
 namespace {
@@ -130,7 +131,7 @@ constexpr std::uint32_t kPartitions = 5;
 
 std::vector<std::vector<std::byte>> saved(const ProducerTable& table) {
   std::vector<std::vector<std::byte>> out(kPartitions);
-  for (std::uint32_t id = 0; id < kPartitions; ++id) table.save(PartitionId(id), out[id]);
+  for (std::uint32_t id = 0; id < kPartitions; ++id) out[id] = producer_bytes(table, PartitionId(id));
   return out;
 }
 
@@ -236,8 +237,7 @@ TEST(ProducerTable, a_producer_from_a_clock_that_was_far_ahead_is_idle) {
 TEST(ProducerTable, damaged_bytes_are_refused) {
   ProducerTable table(100);
   table.apply(batch(0, 3, 0, 7));
-  std::vector<std::byte> bytes;
-  table.save(PartitionId(3), bytes);
+  std::vector<std::byte> bytes = producer_bytes(table, PartitionId(3));
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     ProducerTable other(100);
     EXPECT_FALSE(other.load(PartitionId(3), ByteView(bytes).first(size))) << size;

@@ -17,13 +17,6 @@ class RetentionWorld : public ::testing::Test {
     ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
     ASSERT_NO_FATAL_FAILURE(create_partition(world, 16 * kKiB));
   }
-  void upgrade() {
-    world.leader()->group->raise_level(FeatureLevel(2));
-    ASSERT_TRUE(world.run_until([&] {
-      return std::ranges::all_of(world.nodes,
-                                 [](const auto& node) { return node->group->level() == FeatureLevel(2); });
-    }));
-  }
   void limit(const Retention& retention) {
     for (const auto& node : world.nodes) node->group->find(kLogged)->set_retention(retention);
   }
@@ -184,7 +177,6 @@ TEST_F(RetentionOfThree, a_second_restart_does_not_end_the_pause_without_a_saved
 }
 
 TEST_F(RetentionOfThree, empties_a_quiet_partition_on_every_member_and_it_goes_on_at_its_end) {
-  ASSERT_NO_FATAL_FAILURE(upgrade());
   ASSERT_NO_FATAL_FAILURE(append_at(now(), 5));
   limit({.ms = 1000, .bytes = -1});
   ASSERT_TRUE(world.run_until([&] { return empty_everywhere(Offset(5)); }));
@@ -206,7 +198,6 @@ TEST_F(RetentionOfThree, empties_a_quiet_partition_on_every_member_and_it_goes_o
 }
 
 TEST_F(RetentionOfThree, deletes_records_without_a_time_by_the_time_of_their_entries_restarts_or_not) {
-  ASSERT_NO_FATAL_FAILURE(upgrade());
   ASSERT_NO_FATAL_FAILURE(append_at(wire::kNoTimestamp, 20));
   world.run_for(3 * kSecond);
   for (const auto& node : world.nodes) node->crash();
@@ -218,19 +209,28 @@ TEST_F(RetentionOfThree, deletes_records_without_a_time_by_the_time_of_their_ent
   ASSERT_TRUE(world.run_until([&] { return empty_everywhere(Offset(20)); }));
 }
 
-TEST_F(RetentionOfThree, gives_what_is_there_at_the_upgrade_one_more_period) {
+struct RetentionOfLevel1 : RetentionWorld {
+  RetentionOfLevel1() : RetentionWorld(3) {
+    for (const auto& node : world.nodes) node->options.level_max = kFeatureLevelFirst;
+  }
+};
+
+TEST_F(RetentionOfLevel1, gives_what_is_there_at_the_upgrade_one_more_period) {
   ASSERT_NO_FATAL_FAILURE(append_at(now() - kHour, 5));
-  limit({.ms = 10'000, .bytes = -1});
   world.run_for(15 * kSecond);
-  EXPECT_TRUE(starts_everywhere_at(Offset(0))) << "release 0.1.0 keeps the last segment";
-  ASSERT_NO_FATAL_FAILURE(upgrade());
+  for (const auto& node : world.nodes) {
+    node->crash();
+    node->options.level_max = kFeatureLevelMax;
+  }
+  world.boot_all();
+  ASSERT_TRUE(world.run_until([&] { return world.whole(); }));
+  limit({.ms = 10'000, .bytes = -1});
   world.run_for(8 * kSecond);
   EXPECT_TRUE(starts_everywhere_at(Offset(0)));
   ASSERT_TRUE(world.run_until([&] { return empty_everywhere(Offset(5)); }));
 }
 
 TEST_F(RetentionOfThree, keeps_what_is_fresh_when_the_leaders_clock_is_days_ahead_for_a_minute) {
-  ASSERT_NO_FATAL_FAILURE(upgrade());
   limit({.ms = 7 * 24 * kHour, .bytes = -1});
   ASSERT_NO_FATAL_FAILURE(append_at(now(), 30));
   world.run_for(3 * kSecond);
@@ -242,7 +242,6 @@ TEST_F(RetentionOfThree, keeps_what_is_fresh_when_the_leaders_clock_is_days_ahea
 }
 
 TEST_F(RetentionOfThree, keeps_what_a_leader_with_a_slow_clock_stamps) {
-  ASSERT_NO_FATAL_FAILURE(upgrade());
   limit({.ms = 7 * 24 * kHour, .bytes = -1});
   ClusterNode& leader = *world.leader();
   const WallMs right = now();

@@ -21,7 +21,7 @@ struct TextMachine final : StateMachine, TransactionalState {
     events += as_text(command);
     return true;
   }
-  void save(std::vector<std::byte>& out) const override {
+  void save(std::vector<std::byte>& out) const {
     ByteWriter writer(out);
     writer.number(applied.value());
     writer.text(text);
@@ -58,15 +58,14 @@ struct TextMachine final : StateMachine, TransactionalState {
 
 class StateMachines : public testing::Test {
  protected:
-  void start(StateTable table, FeatureLevel level) {
+  void start(StateTable table) {
     table_ = table;
     for (const auto& node : world_.nodes) {
       install_machine(*node);
       world_.boot(node->number);
     }
     ASSERT_TRUE(world_.run_until([&] { return world_.whole(); }));
-    world_.leader()->group->raise_level(level);
-    ASSERT_TRUE(world_.run_until([&] { return follower().group->level() == level; }));
+    ASSERT_TRUE(world_.run_until([&] { return follower().group->level() == kFeatureLevelMin; }));
     ASSERT_NO_FATAL_FAILURE(create_partition(world_));
   }
   // Gives the node an empty state machine, as a restart does.
@@ -89,8 +88,8 @@ class StateMachines : public testing::Test {
       if (i % 100 == 99) world_.run_for(2 * kSecond);
     }
   }
-  void expect_state_survives(StateTable table, FeatureLevel level) {
-    ASSERT_NO_FATAL_FAILURE(start(table, level));
+  void expect_state_survives(StateTable table) {
+    ASSERT_NO_FATAL_FAILURE(start(table));
     propose(*world_.leader(), "old ");
     outgrow_the_logs();
     ClusterNode& node = follower();
@@ -112,15 +111,11 @@ class StateMachines : public testing::Test {
 };
 
 TEST_F(StateMachines, a_new_table_survives_a_restart_and_a_snapshot) {
-  expect_state_survives(kNewTable, kLevelOfStateRecords);
-}
-
-TEST_F(StateMachines, a_released_table_survives_without_state_records) {
-  expect_state_survives(StateTable::consumer_groups, FeatureLevel(3));
+  expect_state_survives(kNewTable);
 }
 
 TEST_F(StateMachines, an_unknown_table_stops_the_start_and_is_not_treated_as_damage) {
-  ASSERT_NO_FATAL_FAILURE(start(kNewTable, kLevelOfStateRecords));
+  ASSERT_NO_FATAL_FAILURE(start(kNewTable));
   propose(*world_.leader(), "a");
   outgrow_the_logs();
   ClusterNode& node = follower();
@@ -137,7 +132,7 @@ TEST_F(StateMachines, an_unknown_table_stops_the_start_and_is_not_treated_as_dam
 }
 
 TEST_F(StateMachines, an_unknown_command_stops_the_replica_at_each_start) {
-  ASSERT_NO_FATAL_FAILURE(start(StateTable::consumer_groups, kFeatureLevelFirst));
+  ASSERT_NO_FATAL_FAILURE(start(StateTable::consumer_groups));
   ClusterNode& node = follower();
   machine_of(node).knows_commands = false;
   propose(*world_.leader(), "a");
@@ -155,7 +150,7 @@ TEST_F(StateMachines, an_unknown_command_stops_the_replica_at_each_start) {
 }
 
 TEST_F(StateMachines, leadership_starts_after_earlier_commands_and_ends_before_later_ones) {
-  ASSERT_NO_FATAL_FAILURE(start(kNewTable, kLevelOfStateRecords));
+  ASSERT_NO_FATAL_FAILURE(start(kNewTable));
   const ClusterNode& old = *world_.leader();
   propose(old, "a");
   ASSERT_TRUE(world_.run_until([&] { return machine_of(old).text == "a"; }));
@@ -171,7 +166,7 @@ TEST_F(StateMachines, leadership_starts_after_earlier_commands_and_ends_before_l
 }
 
 TEST_F(StateMachines, a_transaction_ends_only_after_the_waiting_commands) {
-  ASSERT_NO_FATAL_FAILURE(start(kNewTable, kLevelOfStateRecords));
+  ASSERT_NO_FATAL_FAILURE(start(kNewTable));
   const ClusterNode& leader = *world_.leader();
   Participant& participant = leader.group->participant();
   const txn::Writer writer{{.producer = 1, .epoch = 0}, txn::hash_of("id")};
@@ -185,29 +180,6 @@ TEST_F(StateMachines, a_transaction_ends_only_after_the_waiting_commands) {
   participant.receive(end);
   world_.run_for(kSecond);
   EXPECT_EQ(machine_of(follower()).events, "staged+");
-}
-
-TEST(CheckpointMetadata, has_the_layouts_of_the_releases) {
-  const auto bytes = [](std::string_view text) {
-    return std::vector(as_bytes(text).begin(), as_bytes(text).end());
-  };
-  using namespace std::string_view_literals;
-  const StateSections groups{{StateTable::consumer_groups, bytes("g")}};
-  const StateSections all{{StateTable::catalog, bytes("c")},
-                          {StateTable::consumer_groups, bytes("g")},
-                          {StateTable::transactional_ids, bytes("t")}};
-  for (const auto& [sections, text] : {std::pair(groups, "\2\0\0\0\0\0\0\0\1\0\0\0g"sv),
-                                       std::pair(all, "\3\0\0\0\1\0\0\0c\1\0\0\0g\1\0\0\0t"sv)}) {
-    const std::vector<std::byte> metadata = bytes(text);
-    EXPECT_EQ(encode_metadata(sections), metadata);
-    EXPECT_EQ(decode_metadata(metadata).value(), sections);
-    for (std::size_t size = 1; size < metadata.size(); ++size)
-      EXPECT_FALSE(decode_metadata(ByteView(metadata).first(size)).has_value()) << size;
-  }
-  const std::vector<std::byte> catalog = bytes("\1\0\0\0topics"sv);
-  EXPECT_EQ(decode_metadata(catalog).value(), (StateSections{{StateTable::catalog, catalog}}));
-  EXPECT_TRUE(decode_metadata({}).value().empty());
-  EXPECT_EQ(decode_metadata(bytes("\4\0\0\0"sv)).error().code, Errc::unsupported);
 }
 
 }  // namespace

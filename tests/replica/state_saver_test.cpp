@@ -1,10 +1,10 @@
-// From feature level 4 on, a checkpoint appends what has changed to a state file, in bounded steps.
+// A checkpoint appends what has changed to a state file, in bounded steps.
 #include <set>
 
 #include "../../src/replica/log/state_format.h"
-#include "../../src/replica/memory/producer_table.h"
 #include "cluster_world.h"
 #include "group_world.h"
+#include "producer_bytes.h"
 
 namespace esc::replica::test {
 namespace {
@@ -14,7 +14,7 @@ constexpr std::uint32_t kTablePartitions = 3;
 
 SavedProducers producers_in(const ProducerTable& table) {
   SavedProducers saved(kTablePartitions);
-  for (std::uint32_t id = 0; id < kTablePartitions; ++id) table.save(PartitionId(id), saved[id]);
+  for (std::uint32_t id = 0; id < kTablePartitions; ++id) saved[id] = producer_bytes(table, PartitionId(id));
   return saved;
 }
 
@@ -26,7 +26,6 @@ SavedProducers producers_in(StateRecords records, std::uint64_t oldest) {
                 [&](std::vector<std::byte>& out) { encode_partition_value(partition, out); });
   }
   Checkpoint checkpoint;
-  checkpoint.level = kLevelOfStateRecords;
   checkpoint.state = {.oldest_producer = oldest, .tail = records.bytes()};
   EXPECT_TRUE(expand_state(checkpoint, {}, "test").has_value());
   ProducerTable table(1024);

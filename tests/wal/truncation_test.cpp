@@ -216,25 +216,6 @@ TEST(Commit, committed_entries_that_neither_log_nor_checkpoint_have_are_corrupti
   ASSERT_TRUE(opened) << opened.error().message;
 }
 
-TEST(Commit, a_log_of_format_version_1_opens_and_goes_on) {
-  RaftWorld w(208);
-  ASSERT_TRUE(w.open_raft(Index{0}));
-  w.write_and_drain(Index{1}, 2);
-  w.write_and_drain(Index{3}, 2);
-  w.log.reset();
-  ASSERT_NO_FATAL_FAILURE(rewrite_frame(w, kBlockBytes, [](logfmt::FrameHeader& h) { h.version = 1; }));
-  const auto opened = w.open_raft(Index{0});
-  ASSERT_TRUE(opened) << opened.error().message;
-  ASSERT_NO_FATAL_FAILURE(w.check_raft(Index{0}));
-  EXPECT_EQ(w.report.commit, Index{0});
-  w.log->set_commit(Index{4});
-  w.write_and_drain(Index{5}, 1);
-  ASSERT_NO_FATAL_FAILURE(w.check_read(Index{1}, Index{9}, 64 * kKiB));
-  w.crash_raft(sim::CrashKind::power);
-  ASSERT_TRUE(w.open_raft(Index{0}));
-  ASSERT_NO_FATAL_FAILURE(w.check_raft(Index{0}));
-}
-
 TEST(Truncation, segments_of_superseded_entries_are_recycled_although_their_indexes_were_higher) {
   RaftWorld w(211);
   ASSERT_TRUE(w.open_raft(Index{0}));

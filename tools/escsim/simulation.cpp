@@ -199,7 +199,7 @@ Simulation::Simulation(const SimulationOptions& options)
     producers_.push_back(std::make_unique<AuthenticatingProducer>(world_, host, "guest", prng_.fork(host),
                                                                   800'000'000ull, standing));
   }
-  if (++host; scenario_.jobs > 0) jobs_ = std::make_unique<Jobs>(world_, host, prng_, hosts_);
+  if (++host; scenario_.jobs > 0) jobs_ = std::make_unique<Jobs>(world_, host, prng_);
   if (scenario_.later_groups > 0)
     adder_ = std::make_unique<RaftGroupAdder>(world_, kFirstClient - 1, "adder", prng_.fork(5));
   if (scenario_.move_every > 0)

@@ -48,6 +48,8 @@ void write_fields(ByteWriter& writer, const T& value) {
     writer.number(value.value());
   } else if constexpr (std::same_as<T, std::string>) {
     writer.text(value);
+  } else if constexpr (std::same_as<T, std::vector<std::byte>>) {
+    writer.blob(value);
   } else if constexpr (detail::List<T>) {
     writer.number(static_cast<std::uint32_t>(value.size()));
     for (const auto& element : value) each(element);
@@ -76,6 +78,9 @@ template <class T>
     return T(reader.number<typename T::rep>());
   } else if constexpr (std::same_as<T, std::string>) {
     return reader.text();
+  } else if constexpr (std::same_as<T, std::vector<std::byte>>) {
+    const ByteView blob = reader.blob();
+    return T(blob.begin(), blob.end());
   } else {
     T value{};
     if constexpr (detail::List<T>) {

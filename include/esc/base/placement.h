@@ -7,13 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
 
 namespace esc {
-
-inline constexpr FeatureLevel kLevelOfPlacements{4};
 
 // A split raises the term of its child by this much. Nodes with an old catalog advertise the parent's later
 // terms as the leader epoch, and Java clients ignore a lower epoch.

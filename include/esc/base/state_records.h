@@ -5,6 +5,7 @@
 // These classes perform no I/O and are not thread-safe.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "esc/base/byte_codec.h"
+#include "esc/base/ids.h"
 
 namespace esc {
 
@@ -27,6 +29,16 @@ enum class StateTable : std::uint8_t {
   aborted = 5,
   producers = 6,
 };
+
+// The key of a state record that belongs to a partition. It consists of the partition id and a number, such
+// as an offset. Both are big-endian, so that comparing keys byte by byte gives numeric order.
+using StateKey = std::array<std::byte, 12>;
+[[nodiscard]] inline StateKey state_key(PartitionId partition, std::int64_t number = 0) {
+  StateKey key{};
+  store_be(key.data(), partition.value());
+  store_be(key.data() + sizeof(std::uint32_t), number);
+  return key;
+}
 
 class StateRecords {
  public:

@@ -169,6 +169,8 @@ class ClusterView {
 
   // Returns the cluster's feature level (esc/base/feature_level.h), which never decreases.
   [[nodiscard]] FeatureLevel level() const { return level_; }
+  // Returns false until this node has joined the cluster and the cluster has kFeatureLevelMin.
+  [[nodiscard]] bool knows_level() const { return level_ >= kFeatureLevelMin; }
   void set_level(FeatureLevel level) { level_ = std::max(level_, level); }
 
   // Returns all nodes of the cluster, sorted by id.

@@ -21,10 +21,7 @@ namespace esc::logfmt {
 
 inline constexpr std::uint32_t kFrameMagic = 0x46435345;    // "ESCF"
 inline constexpr std::uint32_t kSegmentMagic = 0x53435345;  // "ESCS"
-// This code writes version 2 and also reads version 1, which has neither FrameHeader::commit_index nor
-// FrameKind::reset. Programs that support only version 1 reject version 2.
 inline constexpr std::uint16_t kFormatVersion = 2;
-inline constexpr std::uint16_t kFormatVersionMin = 1;
 inline constexpr std::uint32_t kFrameHeaderBytes = 128;
 inline constexpr std::uint32_t kSegmentHeaderBytes = kBlockBytes;
 // The maximum payload size. A larger length in a header indicates damage.
@@ -80,7 +77,7 @@ struct FrameHeader {
   std::uint32_t payload_crc = 0;   // CRC32C of the payload
   std::uint32_t previous_crc = 0;  // header_crc of the previous frame; 0 in a WAL's first frame
   // The Raft commit index when the frame was written, or the index of the WAL's last entry if that was lower.
-  // It never decreases between frames. It is 0 if unknown, and always 0 in version 1.
+  // It never decreases between frames. It is 0 if unknown.
   std::uint64_t commit_index = 0;
   std::uint32_t reserved = 0;
   std::uint32_t header_crc = 0;  // CRC32C of the 124 bytes before

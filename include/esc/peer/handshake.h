@@ -67,9 +67,6 @@ struct About {
   std::uint16_t payload_blocks_max = 0;  // payload limit in 4 KiB blocks, or 0 if not reported
   bool operator==(const About&) const = default;
 };
-// The first protocol version that has About. A node sends About only to peers that support this version,
-// because release 0.1.0 treats those bytes of the message as reserved.
-inline constexpr std::uint16_t kVersionWithAbout = 2;
 
 struct Hello {
   std::uint16_t version_min = 0;
@@ -113,9 +110,15 @@ void encode(const Confirm& confirm, std::span<std::byte, kConfirmBytes> into);
 [[nodiscard]] std::optional<Challenge> decode_challenge(std::span<const std::byte, kChallengeBytes> bytes);
 [[nodiscard]] std::optional<Confirm> decode_confirm(std::span<const std::byte, kConfirmBytes> bytes);
 
-// Returns the highest version that both sides support, or 0 if there is none.
-[[nodiscard]] std::uint16_t common_version(const Hello& hello, std::uint16_t version_min,
-                                           std::uint16_t version_max);
+// The protocol versions of one side. `min` is the cluster's feature level as far as that side knows it.
+struct Versions {
+  std::uint16_t min = 0;
+  std::uint16_t max = 0;
+};
+// Returns the highest version that both sides support, or 0 if they must not connect. Different releases
+// connect only if one side knows that the cluster has kFeatureLevelMin. A leader would otherwise raise the
+// level during a rolling upgrade, and thereby prevent the rollback.
+[[nodiscard]] std::uint16_t common_version(Versions peer, Versions own);
 
 enum class Role : std::uint8_t { dialler, acceptor };
 // Computes the proof for `role`. It does not cover `challenge.proof` or `challenge.about`.

@@ -264,9 +264,11 @@ class Links {
   void authenticated(Channel& channel);
   // Makes the queued channel the peer's link, if it is ready and the old link has closed.
   void try_promote(Peer& peer);
-  // Returns the settings to report in the handshake to a peer whose highest protocol version is
-  // `version_max`.
-  [[nodiscard]] About about_for(std::uint16_t version_max) const;
+  // Returns the settings to report in the handshake.
+  [[nodiscard]] About about() const;
+  [[nodiscard]] std::uint16_t version_with(Versions peer) const {
+    return common_version(peer, {version_min_, options_.version_max});
+  }
   // Returns false if the two nodes report different numbers of Raft groups at bootstrap.
   [[nodiscard]] bool agrees(Peer& peer, const About& theirs);
   void channel_closed(Channel& channel, Errc reason);

@@ -1,8 +1,8 @@
 // One link to every other node, for the services between brokers (docs/formats/peer.md, "Node links"). Unlike
 // the links of a Raft group, it also connects nodes that share no replica.
 //
-// Earlier releases reject such a link, so a node dials only once it knows that the cluster has feature level
-// 4. It accepts links before that, because it may be the last node to learn of the level.
+// A node dials only once it knows the cluster's feature level, which only members learn. It accepts links
+// before that.
 //
 // Threading: core 0. Memory: see Links, plus up to kQueueBytes per peer. Lifetime: as for Links.
 #pragma once
@@ -18,8 +18,6 @@
 #include "esc/peer/service_queue.h"
 
 namespace esc::peer {
-
-inline constexpr FeatureLevel kLevelOfNodeLinks{4};
 
 class NodeLinks final : private LinkHandler {
  public:

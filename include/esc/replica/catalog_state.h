@@ -24,6 +24,7 @@ struct CatalogState {
     bool operator==(const Node&) const = default;
   };
 
+  FeatureLevel level{};          // the feature level of the cluster, as far as this node knows
   bool current = true;           // see broker::ClusterView::current()
   std::optional<Fence> fence{};  // the fence of the catalog that all cores have applied
   // Both times are io::Clock::since_boot(). The controller's catalog had `fence` at some time after the

@@ -7,7 +7,6 @@
 #include <expected>
 #include <vector>
 
-#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
 #include "esc/base/state_records.h"
@@ -16,13 +15,12 @@
 
 namespace esc::replica {
 
-// The leader's Raft log, as a state machine may use it. RaftGroup documents both functions.
+// The leader's Raft log, as a state machine may use it. RaftGroup documents the function.
 class CommandLog {
  public:
   virtual ~CommandLog() = default;
   [[nodiscard]] virtual std::expected<Index, Errc> append_command(logfmt::EntryKind kind,
                                                                   PartitionId partition, ByteView body) = 0;
-  [[nodiscard]] virtual FeatureLevel level() const = 0;
 };
 
 class StateMachine {
@@ -45,11 +43,8 @@ class StateMachine {
   // true, and applies commands between the calls.
   virtual void begin_saving(StateRecords& out, bool everything) = 0;
   [[nodiscard]] virtual bool save_some() { return true; }
-  // Appends the whole state to `out`. This replaces the two functions above below feature level 4, where a
-  // checkpoint has only the tables 0 to 2.
-  virtual void save(std::vector<std::byte>& /*out*/) const {}
-  // Replaces the state with that of a checkpoint or snapshot. `state` is the output of save(), or the values
-  // of table() in key order. The replica omits the call if `state` would be empty.
+  // Replaces the state with that of a checkpoint or snapshot. `state` has the values of table() in key order.
+  // The replica omits the call if `state` would be empty.
   [[nodiscard]] virtual Status load(ByteView state) = 0;
 
   // Called when this node leads the Raft group and has applied all entries of earlier terms. The state

@@ -40,7 +40,7 @@ void CatalogFollower::send_fence() {
 void CatalogFollower::send_level() {
   const FeatureLevel level = sent_level_ = status_.level;
   ask_every_core(
-      context_.router(), [level](CoreContext& target) { target.cluster().set_level(level); },
+      context_.router(), [level](CoreContext& target) { target.set_level(level); },
       [this, level](const auto&) { level_ = std::max(level_, level); });
 }
 

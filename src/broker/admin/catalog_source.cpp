@@ -69,9 +69,10 @@ std::optional<catalog::Update> CatalogSource::next(std::optional<Index> known) {
 
 catalog::FeedStatus CatalogSource::status() const {
   const catalog::FeedStatus remote = remote_.status();
-  // Only a move removes the replica, so the cluster has that feature level even if the layout is lost.
+  // Only a move removes the replica, so the cluster has left the old feature levels even if the layout is
+  // lost.
   const catalog::FeedStatus local =
-      local_ == nullptr ? catalog::FeedStatus{.level = kLevelOfPlacements} : local_->status();
+      local_ == nullptr ? catalog::FeedStatus{.level = kFeatureLevelMin} : local_->status();
   catalog::FeedStatus status = remote.leader != NodeId(0) ? remote : local;
   status.level = std::max({local.level, remote.level, layout_.level});
   status.term = std::max({local.term, remote.term});

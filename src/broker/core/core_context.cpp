@@ -73,6 +73,11 @@ std::size_t CoreContext::replication_factor() const {
   return factor == 0 ? most : std::min(most, factor);
 }
 
+void CoreContext::set_level(FeatureLevel level) {
+  cluster_.set_level(level);
+  inform_groups();
+}
+
 void CoreContext::set_catalog_current(bool current) {
   cluster_.set_current(current);
   inform_groups();
@@ -98,6 +103,7 @@ void CoreContext::set_node_states(const std::vector<replica::CatalogState::Node>
 
 void CoreContext::inform(replica::RaftGroup& group) const {
   replica::CatalogState state = options_.nodes.size() > 1 ? catalog_state_ : replica::CatalogState();
+  state.level = cluster_.level();
   state.current =
       cluster_.current() || group.id() == catalog::kCatalogGroup;  // which stores the catalog itself
   group.set_catalog_state(state);
@@ -107,11 +113,8 @@ void CoreContext::inform_groups() {
   for (replica::RaftGroup* const group : local_groups_) inform(*group);
 }
 
-// A cluster below feature level 3 has no users or ACLs. If the configuration file enforces ACLs and the node
-// does not know the feature level yet, clients must wait, because they would treat a denial as final.
 bool CoreContext::is_secured() const {
   const bool enforces = options_.authorization == catalog::AuthorizationMode::on;
-  if (cluster_.level() < FeatureLevel(3)) return enforces && !cluster_.current();
   return (knows_clients_ || enforces) && !options_.serves_cut_off;
 }
 

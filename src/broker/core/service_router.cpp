@@ -63,7 +63,7 @@ bool ServiceRouter::send(peer::RpcAddress to, peer::Service service, ByteView pa
     if (core) post(*core, envelope, payload);
     return core.has_value();
   }
-  if (context_.cluster().level() < peer::kLevelOfNodeLinks) {
+  if (!context_.cluster().knows_level()) {
     // Only the controller's core can tell whether another node has already opened a node link.
     const bool has_node_link = node_links_ != nullptr && node_links_->up(to.node);
     return route({to, service, Path::group_link, has_node_link ? Path::node_link : Path::none}, payload);

@@ -3,8 +3,8 @@
 //   calling core -> core 0 -> node link -> core 0 of the other node -> handler on the replica's core
 //   calling core -> core of the local replica -> link of that Raft group -> handler on the other node
 //
-// From feature level 4, a message takes the node link, or the Raft group's link if that fails. Transaction
-// messages try the links in the opposite order (decision 0066). So does a node that knows only a lower level.
+// A message takes the node link, or the Raft group's link if that fails. Transaction messages try the links
+// in the opposite order (decision 0066). So does a new node, which does not dial node links yet.
 // A message to this node skips the link and reaches the same handler. A response returns to the core in its
 // tag.
 //

@@ -5,6 +5,7 @@
 #include "esc/base/byte_codec.h"
 #include "esc/base/crc32c.h"
 #include "esc/base/fields.h"
+#include "esc/migration/checkpoint.h"
 #include "readable.h"
 #include "state_format.h"
 
@@ -12,77 +13,10 @@ namespace esc::replica {
 namespace {
 
 constexpr std::uint64_t kCheckpointMagic = 0x31544b5043435345;  // "ESCCPKT1"
-constexpr std::uint32_t kCheckpointVersion = 6;   // starts with the feature level, which selects the fields
-constexpr std::uint32_t kVersionUnlevelled = 5;   // feature level 1
-constexpr std::uint32_t kVersionUntimed = 4;      // lacks segment start times and time-based rolling
-constexpr std::uint32_t kVersionUncompacted = 3;  // also lacks compaction state
-constexpr std::uint32_t kVersionMin = 2;          // also lacks derived state, producer ids and incarnations
+constexpr std::uint32_t kCheckpointVersion = 6;
+// The same layout below kFeatureLevelMin, where version 6 has a layout without state records.
+constexpr std::uint32_t kVersionOfOldLevel = 7;
 constexpr std::size_t kPrefixBytes = 16;
-constexpr std::size_t kPartitionBytesMin = 16 + 4 + 4 + 8 + 4 + 8 + 8 + 4;
-
-void encode_segment(ByteWriter& writer, const store::PartitionState::Segment& segment, FeatureLevel level) {
-  writer.number(segment.base_offset.value());
-  writer.number(segment.bytes);
-  writer.number(segment.generation);
-  writer.number(segment.first_timestamp);
-  if (level > kFeatureLevelFirst) writer.number(segment.appended_ms);
-}
-
-store::PartitionState::Segment decode_segment(ByteReader& reader, std::uint32_t version, FeatureLevel level) {
-  store::PartitionState::Segment segment;
-  segment.base_offset = Offset(reader.number<std::int64_t>());
-  segment.bytes = reader.number<std::uint64_t>();
-  if (version > kVersionUncompacted) segment.generation = reader.number<std::uint32_t>();
-  if (version > kVersionUntimed) segment.first_timestamp = reader.number<std::int64_t>();
-  if (level > kFeatureLevelFirst) segment.appended_ms = reader.number<std::int64_t>();
-  return segment;
-}
-
-void encode_partition(ByteWriter& writer, const CheckpointPartition& partition, FeatureLevel level) {
-  writer.number(partition.identity.id.value());
-  writer.bytes(partition.identity.topic_id);
-  writer.number(partition.identity.index);
-  writer.number(partition.identity.segment_bytes);
-  writer.text(partition.identity.topic);
-  writer.number(partition.state.log_start_offset.value());
-  writer.number(partition.state.next_offset.value());
-  if (level < kLevelOfStateRecords) {
-    writer.number(static_cast<std::uint32_t>(partition.state.segments.size()));
-    for (const auto& segment : partition.state.segments) encode_segment(writer, segment, level);
-  }
-  writer.number(partition.identity.segment_ms);
-  writer.number(partition.state.compacted_until.value());
-  writer.number(partition.state.tombstones_until);
-  writer.number(partition.memory_through.value());
-  writer.blob(partition.memory);
-}
-
-CheckpointPartition decode_partition(ByteReader& reader, std::uint32_t version, FeatureLevel level) {
-  CheckpointPartition partition;
-  partition.identity.id = PartitionId(reader.number<std::uint32_t>());
-  const ByteView topic_id = reader.bytes(partition.identity.topic_id.size());
-  std::copy(topic_id.begin(), topic_id.end(), partition.identity.topic_id.begin());
-  partition.identity.index = reader.number<std::int32_t>();
-  partition.identity.segment_bytes = reader.number<std::uint64_t>();
-  partition.identity.topic = reader.text();
-  partition.state.log_start_offset = Offset(reader.number<std::int64_t>());
-  partition.state.next_offset = Offset(reader.number<std::int64_t>());
-  const bool compacted = version > kVersionUncompacted;
-  const bool timed = version > kVersionUntimed;
-  const std::uint32_t segments = level < kLevelOfStateRecords ? reader.count(16) : 0;
-  for (std::uint32_t i = 0; i < segments; ++i)
-    partition.state.segments.push_back(decode_segment(reader, version, level));
-  if (timed) partition.identity.segment_ms = reader.number<std::int64_t>();
-  if (compacted) {
-    partition.state.compacted_until = Offset(reader.number<std::int64_t>());
-    partition.state.tombstones_until = reader.number<std::int64_t>();
-  }
-  if (version == kVersionMin) return partition;
-  partition.memory_through = Index(reader.number<std::uint64_t>());
-  const ByteView memory = reader.blob();
-  partition.memory.assign(memory.begin(), memory.end());
-  return partition;
-}
 
 template <std::size_t Capacity>
 void encode_members(const raft::Configuration& from, const FixedVector<NodeId, Capacity>& members,
@@ -95,40 +29,18 @@ void encode_members(const raft::Configuration& from, const FixedVector<NodeId, C
 }
 
 template <std::size_t Capacity>
-bool decode_members(ByteReader& reader, bool incarnations, raft::Configuration& into,
-                    FixedVector<NodeId, Capacity>& out) {
-  const std::uint32_t count = reader.count(incarnations ? 4 + 8 : 4);
+bool decode_members(ByteReader& reader, raft::Configuration& into, FixedVector<NodeId, Capacity>& out) {
+  const std::uint32_t count = reader.count(4 + 8);
   if (count > Capacity) return false;
   for (std::uint32_t i = 0; i < count; ++i) {
     const NodeId node(reader.number<std::uint32_t>());
-    const raft::Incarnation incarnation(incarnations ? reader.number<std::uint64_t>() : 0);
+    const raft::Incarnation incarnation(reader.number<std::uint64_t>());
     if (node == NodeId(0) || (!out.empty() && node <= out.back())) return false;
     if (into.contains(node)) return false;  // listed as both voter and learner
     out.push_back(node);
     into.set_incarnation(node, incarnation);
   }
   return true;
-}
-
-void encode_saved_state(ByteWriter& writer, const SavedState& state) {
-  writer.number(state.generation);
-  writer.number(state.file_bytes);
-  writer.number(state.file_crc);
-  writer.number(state.through.value());
-  writer.number(state.oldest_producer);
-  writer.blob(state.tail);
-}
-
-SavedState decode_saved_state(ByteReader& reader) {
-  SavedState state;
-  state.generation = reader.number<std::uint64_t>();
-  state.file_bytes = reader.number<std::uint64_t>();
-  state.file_crc = reader.number<std::uint32_t>();
-  state.through = Index(reader.number<std::uint64_t>());
-  state.oldest_producer = reader.number<std::uint64_t>();
-  const ByteView tail = reader.blob();
-  state.tail.assign(tail.begin(), tail.end());
-  return state;
 }
 
 // `path` is that of the checkpoint file.
@@ -145,22 +57,27 @@ Status read_state_file(io::Files& files, const std::string& path, Checkpoint& ch
 
 void encode_partition_value(const CheckpointPartition& partition, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  encode_partition(writer, partition, kLevelOfStateRecords);
-}
-
-CheckpointPartition decode_partition_value(ByteReader& reader) {
-  return decode_partition(reader, kCheckpointVersion, kLevelOfStateRecords);
+  write_fields(writer, partition);
 }
 
 void encode_segment_value(const store::PartitionState::Segment& segment, FeatureLevel level,
                           std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  encode_segment(writer, segment, kLevelOfStateRecords);
+  writer.number(segment.base_offset.value());
+  writer.number(segment.bytes);
+  writer.number(segment.generation);
+  writer.number(segment.first_timestamp);
+  writer.number(segment.appended_ms);
   if (level >= kLevelOfWriteTimes) writer.number(segment.written_ms);
 }
 
 store::PartitionState::Segment decode_segment_value(ByteReader& reader) {
-  auto segment = decode_segment(reader, kCheckpointVersion, kLevelOfStateRecords);
+  store::PartitionState::Segment segment;
+  segment.base_offset = Offset(reader.number<std::int64_t>());
+  segment.bytes = reader.number<std::uint64_t>();
+  segment.generation = reader.number<std::uint32_t>();
+  segment.first_timestamp = reader.number<std::int64_t>();
+  segment.appended_ms = reader.number<std::int64_t>();
   if (!reader.at_end()) segment.written_ms = reader.number<std::int64_t>();
   return segment;
 }
@@ -170,10 +87,10 @@ void encode_configuration(const raft::Configuration& configuration, ByteWriter& 
   encode_members(configuration, configuration.learners, writer);
 }
 
-std::optional<raft::Configuration> decode_configuration(ByteReader& reader, bool incarnations) {
+std::optional<raft::Configuration> decode_configuration(ByteReader& reader) {
   raft::Configuration configuration;
-  if (!decode_members(reader, incarnations, configuration, configuration.voters)) return std::nullopt;
-  if (!decode_members(reader, incarnations, configuration, configuration.learners)) return std::nullopt;
+  if (!decode_members(reader, configuration, configuration.voters)) return std::nullopt;
+  if (!decode_members(reader, configuration, configuration.learners)) return std::nullopt;
   if (reader.failed()) return std::nullopt;
   return configuration;
 }
@@ -182,12 +99,10 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
   const std::size_t start = out.size();
   ByteWriter writer(out);
   writer.number(kCheckpointMagic);
-  writer.number(checkpoint.level > kFeatureLevelFirst ? kCheckpointVersion : kVersionUnlevelled);
+  writer.number(checkpoint.level < kFeatureLevelMin ? kVersionOfOldLevel : kCheckpointVersion);
   writer.number(std::uint32_t{0});  // body size, filled in below
-  if (checkpoint.level > kFeatureLevelFirst) {
-    writer.number(checkpoint.level.value());
-    writer.number(checkpoint.upgraded_ms);
-  }
+  writer.number(checkpoint.level.value());
+  writer.number(checkpoint.upgraded_ms);
   writer.number(checkpoint.group.value());
   writer.number(checkpoint.through.value());
   writer.number(checkpoint.through_term.value());
@@ -197,15 +112,8 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
   writer.number(checkpoint.producer_ids);
   if (checkpoint.level >= kLevelOfFences) writer.number(checkpoint.catalog_fence.value());
   if (checkpoint.level >= kLevelOfClockSteps) writer.number(checkpoint.clock_steps_ms);
-  if (checkpoint.level >= kLevelOfStateRecords) {
-    encode_saved_state(writer, checkpoint.state);
-  } else {
-    writer.blob(checkpoint.metadata);
-    writer.number(static_cast<std::uint32_t>(checkpoint.partitions.size()));
-    for (const CheckpointPartition& partition : checkpoint.partitions)
-      encode_partition(writer, partition, checkpoint.level);
-  }
-  if (checkpoint.level > kFeatureLevelFirst) writer.number(checkpoint.log_ms);
+  write_fields(writer, checkpoint.state);
+  writer.number(checkpoint.log_ms);
   if (!checkpoint.branches.empty() || !checkpoint.lineage.empty()) writer.blob(checkpoint.branches);
   if (!checkpoint.lineage.empty()) write_fields(writer, checkpoint.lineage);
   store_le(out.data() + start + 12, static_cast<std::uint32_t>(out.size() - start - kPrefixBytes));
@@ -233,45 +141,41 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Fe
   ByteReader reader(checked);
   if (reader.number<std::uint64_t>() != kCheckpointMagic) return damaged("it is not a checkpoint file");
   const auto version = reader.number<std::uint32_t>();
-  if (version < kVersionMin || version > kCheckpointVersion) {
+  if (version < migration::kCheckpointVersionMin || version > kVersionOfOldLevel) {
     return fail(Errc::unsupported, "checkpoint " + path + " has format version " + std::to_string(version) +
                                        ", but this release (" ESC_VERSION
-                                       ") reads versions 2 to 6; start the release that wrote it");
+                                       ") reads versions 5 to 7; start the release that wrote it");
   }
   if (reader.number<std::uint32_t>() != checked.size() - kPrefixBytes) return damaged("its length is wrong");
+  std::optional<std::vector<std::byte>> converted;
+  if (const ByteView body = checked.subspan(kPrefixBytes); migration::is_old_checkpoint(version, body)) {
+    converted = migration::convert_checkpoint(version, body);
+    if (!converted) return damaged("its contents are truncated or have trailing bytes");
+    reader = ByteReader(*converted);
+  }
   Checkpoint checkpoint;
-  if (version > kVersionUnlevelled) checkpoint.level = FeatureLevel(reader.number<std::uint16_t>());
+  checkpoint.level = FeatureLevel(reader.number<std::uint16_t>());
   if (checkpoint.level > level_max)
     return fail(Errc::unsupported, rejection_of_level("checkpoint " + path, checkpoint.level, level_max));
-  if (checkpoint.level > kFeatureLevelFirst) checkpoint.upgraded_ms = reader.number<std::int64_t>();
+  checkpoint.upgraded_ms = reader.number<std::int64_t>();
   checkpoint.group = RaftGroupId(reader.number<std::uint32_t>());
   checkpoint.through = Index(reader.number<std::uint64_t>());
   checkpoint.through_term = Term(reader.number<std::uint64_t>());
-  const auto configuration = decode_configuration(reader, version >= 3);
+  const auto configuration = decode_configuration(reader);
   if (!configuration) return damaged("its member list is invalid");
   checkpoint.configuration = *configuration;
   checkpoint.installed = reader.number<std::uint8_t>() != 0;
   checkpoint.partition_max = PartitionId(reader.number<std::uint32_t>());
-  if (version > kVersionMin) checkpoint.producer_ids = reader.number<std::uint64_t>();
+  checkpoint.producer_ids = reader.number<std::uint64_t>();
   if (checkpoint.level >= kLevelOfFences) checkpoint.catalog_fence = Fence(reader.number<std::uint64_t>());
   if (checkpoint.level >= kLevelOfClockSteps) checkpoint.clock_steps_ms = reader.number<std::int64_t>();
-  if (checkpoint.level >= kLevelOfStateRecords) {
-    checkpoint.state = decode_saved_state(reader);
-  } else {
-    const ByteView metadata = reader.blob();
-    checkpoint.metadata.assign(metadata.begin(), metadata.end());
-    const std::uint32_t partitions = reader.count(kPartitionBytesMin);
-    for (std::uint32_t i = 0; i < partitions; ++i)
-      checkpoint.partitions.push_back(decode_partition(reader, version, checkpoint.level));
-  }
-  // Some development builds wrote feature level 2 without this field.
-  if (checkpoint.level > kFeatureLevelFirst && !reader.at_end())
-    checkpoint.log_ms = reader.number<std::int64_t>();
-  if (checkpoint.level >= txn::kSince && !reader.at_end()) {
+  checkpoint.state = read_fields<SavedState>(reader);
+  checkpoint.log_ms = reader.number<std::int64_t>();
+  if (!reader.at_end()) {
     const ByteView branches = reader.blob();
     checkpoint.branches.assign(branches.begin(), branches.end());
   }
-  if (checkpoint.level >= kLevelOfStateRecords && !reader.at_end()) {
+  if (!reader.at_end()) {
     const Lineage& lineage = checkpoint.lineage = read_fields<Lineage>(reader);
     if (lineage.empty() || lineage.pending > PendingChild::full ||
         lineage.split.voters.size() > raft::kVotersMax)

@@ -30,9 +30,15 @@ struct CheckpointPartition {
   // index `memory_through`. Replaying an entry at or below that index leaves this state unchanged.
   Index memory_through;
   std::vector<std::byte> memory;
-};
 
-inline constexpr FeatureLevel kLevelOfStateRecords{4};
+  // Omits the segments, which have a state record each.
+  static void describe(auto& fields, auto& self) {
+    auto& identity = self.identity;
+    fields(identity.id, identity.topic_id, identity.index, identity.segment_bytes, identity.topic,
+           self.state.log_start_offset, self.state.next_offset, identity.segment_ms,
+           self.state.compacted_until, self.state.tombstones_until, self.memory_through, self.memory);
+  }
+};
 
 // Locates the state records, the key-value pairs in which a checkpoint stores its state. The first
 // `file_bytes` bytes of records are in a separate state file. The remaining records are in `tail`, which is
@@ -45,13 +51,16 @@ struct SavedState {
   // Saved producers whose ProducerState::serial is below this value have since expired or been evicted.
   std::uint64_t oldest_producer = 0;
   std::vector<std::byte> tail{};
+
+  static void describe(auto& fields, auto& self) {
+    fields(self.generation, self.file_bytes, self.file_crc, self.through, self.oldest_producer, self.tail);
+  }
 };
 
 // The saved state of each state machine that has any.
 using StateSections = std::map<StateTable, std::vector<std::byte>>;
 
 struct Checkpoint {
-  // Determines which fields the file contains. Release 0.1.0 can read files of feature level 1.
   FeatureLevel level = kFeatureLevelFirst;
   WallMs upgraded_ms = 0;  // when the feature level first exceeded 1
   RaftGroupId group;
@@ -62,24 +71,21 @@ struct Checkpoint {
   // True if the checkpoint was written to install a snapshot from another node. Until the local WAL is reset,
   // it may end before the snapshot or contain conflicting entries.
   bool installed = false;
-  PartitionId partition_max{0};     // highest id ever created in this Raft group; ids are not reused
-  std::uint64_t producer_ids = 0;   // number of producer ids that this Raft group has reserved
-  std::vector<std::byte> metadata;  // the state machines below feature level 4; see decode_metadata()
-  std::vector<CheckpointPartition> partitions;
-  // RaftGroupClock::expiry_time() at the checkpoint. It is 0 if unknown, which is always the case at feature
-  // level 1.
+  PartitionId partition_max{0};    // highest id ever created in this Raft group; ids are not reused
+  std::uint64_t producer_ids = 0;  // number of producer ids that this Raft group has reserved
+  // RaftGroupClock::expiry_time() at the checkpoint, or 0 if unknown, as in data of feature level 1.
   WallMs log_ms = 0;
-  WallMs clock_steps_ms = 0;  // RaftGroupClock::steps_ms(); present at feature level 5 and above
-  // The encoded transaction branches (see Branches). Present at feature level 3 and above.
-  std::vector<std::byte> branches{};
+  WallMs clock_steps_ms = 0;          // RaftGroupClock::steps_ms(); present at feature level 5 and above
+  std::vector<std::byte> branches{};  // the encoded transaction branches (see Branches)
   Lineage lineage{};
-  Fence catalog_fence{};     // present at feature level 5 and above
-  SavedState state{};        // replaces `metadata` and `partitions` on disk since feature level 4
-  StateSections sections{};  // filled by expand_state()
+  Fence catalog_fence{};  // present at feature level 5 and above
+  SavedState state{};
+  // The file has the next two fields as state records. expand_state() fills them.
+  std::vector<CheckpointPartition> partitions;
+  StateSections sections{};
 
-  // Returns true if `configuration` is RaftGroupState::copied_members. Earlier releases would adopt these
-  // members as their own configuration.
-  [[nodiscard]] bool has_copied_members() const { return through == Index(0) && level >= FeatureLevel(4); }
+  // Returns true if `configuration` is RaftGroupState::copied_members.
+  [[nodiscard]] bool has_copied_members() const { return through == Index(0) && level >= kFeatureLevelMin; }
 
   // Removes the partitions that the checkpoint has only for the child of a split.
   void drop_child_partitions() {
@@ -90,7 +96,7 @@ struct Checkpoint {
 // Appends the encoded checkpoint to `out`.
 void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out);
 // Decodes a checkpoint file. `path` appears only in error messages. Fails with unsupported if the file's
-// feature level exceeds `level_max`. At feature level 4 and above, call expand_state() afterward.
+// feature level exceeds `level_max`. Call expand_state() afterward.
 [[nodiscard]] Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path,
                                                    FeatureLevel level_max = kFeatureLevelMax);
 // Returns the size of the encoded checkpoint with which `bytes` begins. The result is at most bytes.size().
@@ -100,10 +106,8 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
 [[nodiscard]] Result<std::optional<Checkpoint>> read_checkpoint(io::Files& files, const std::string& path,
                                                                 FeatureLevel level_max = kFeatureLevelMax);
 
-// The next four functions encode and decode the values of the state records for partitions and segments. Each
-// segment has its own state record.
+// These functions encode and decode the values of the state records for partitions and segments.
 void encode_partition_value(const CheckpointPartition& partition, std::vector<std::byte>& out);
-[[nodiscard]] CheckpointPartition decode_partition_value(ByteReader& reader);
 void encode_segment_value(const store::PartitionState::Segment& segment, FeatureLevel level,
                           std::vector<std::byte>& out);
 [[nodiscard]] store::PartitionState::Segment decode_segment_value(ByteReader& reader);
@@ -120,8 +124,7 @@ void encode_segment_value(const store::PartitionState::Segment& segment, Feature
 // precede learners. Each list is a u32 count followed by a u32 node id and a u64 incarnation per member. A
 // node that has just joined may know no voters yet. Decoding returns nullopt for malformed input.
 void encode_configuration(const raft::Configuration& configuration, ByteWriter& writer);
-[[nodiscard]] std::optional<raft::Configuration> decode_configuration(ByteReader& reader,
-                                                                      bool incarnations = true);
+[[nodiscard]] std::optional<raft::Configuration> decode_configuration(ByteReader& reader);
 
 inline constexpr std::uint64_t kCheckpointBytesMax = 2048 * kMiB;
 

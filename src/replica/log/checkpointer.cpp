@@ -43,9 +43,14 @@ std::string Checkpointer::path(const std::string& data_directory) {
   return data_directory + "/" + std::string(kFileName);
 }
 
-void Checkpointer::recovered(Index covered, Nanos now) {
-  covered_ = covered;
+void Checkpointer::recovered(const Checkpoint& checkpoint, Nanos now) {
+  covered_ = checkpoint.through;
+  has_old_level_ = covered_ > Index(0) && checkpoint.level < kFeatureLevelMin;
   last_ = now;
+}
+
+bool Checkpointer::held() const {
+  return held_ || (parts_.context.level < kFeatureLevelMin && !hurried_ && !parts_.log.disk_is_short());
 }
 
 bool Checkpointer::makes_room(Nanos now) {
@@ -95,14 +100,14 @@ bool Checkpointer::blocks_members(Index through) const {
 }
 
 bool Checkpointer::due(Nanos now) {
-  if (held_ || parts_.snapshots.holds_state() || parts_.splitter.keeps_checkpoint()) return false;
+  if (held() || parts_.snapshots.holds_state() || parts_.splitter.keeps_checkpoint()) return false;
   if (!idle() || now < retry_at_ || parts_.context.recovering || target() < covered_) return false;
   if (blocks_members(target()) && !parts_.context.shutting_down && now - last_ >= kDeletedAfter) return true;
   if (target() == covered_ && !files_changed_) return false;
   if (parts_.context.shutting_down)
     return (!parts_.ring.has_queued() || parts_.log.disk_is_short()) && parts_.log.wal().in_flight() == 0 &&
            parts_.segments.idle();
-  if (hurried_) return true;
+  if (hurried_ || (has_old_level_ && parts_.context.level >= kFeatureLevelMin)) return true;
   if (deferred(now)) return false;
   const bool voided = covered_ < void_before() && target() >= void_before();
   return voided || now - last_ >= parts_.context.options.checkpoint_interval ||
@@ -236,22 +241,8 @@ void Checkpointer::take_state() {
   if (!installing_) checkpoint_.configuration = parts_.log.core().configurations().in_force_at(target_);
   if (checkpoint_.has_copied_members()) checkpoint_.configuration = parts_.copied_members;
   checkpoint_.partitions.resize(listed_.size());
-  if (checkpoint_.level < kLevelOfStateRecords) return take_whole_state();
   phase_ = Phase::saving;
   state_.begin(checkpoint_, listed_, disk_full_ || parts_.segments.disk_full());
-}
-
-// Earlier releases read all state from the checkpoint file.
-void Checkpointer::take_whole_state() {
-  std::size_t kept = 0;
-  for (std::size_t i = 0; i < listed_.size(); ++i) {
-    if (listed_[i]->deleted()) continue;
-    std::swap(checkpoint_.partitions[kept], checkpoint_.partitions[i]);
-    parts_.derived_state.save(*listed_[i], parts_.commit, checkpoint_.partitions[kept++], forgotten_);
-  }
-  checkpoint_.partitions.resize(kept);
-  checkpoint_.metadata = parts_.context.state_machines.save_metadata();
-  start_file();
 }
 
 std::uint32_t Checkpointer::save_some() {
@@ -318,7 +309,8 @@ void Checkpointer::finish() {
   phase_ = Phase::releasing;
   cursor_ = 0;
   disk_full_ = hurried_ = false;
-  if (state_.saving()) state_.end(StateSaver::Outcome::written);
+  has_old_level_ = checkpoint_.level < kFeatureLevelMin;
+  state_.end(StateSaver::Outcome::written);
   parts_.partitions.highest_id().checkpointed(target_);
   if (target_ != covered_) covered_before_ = covered_;
   covered_ = target_;

@@ -1,7 +1,7 @@
 // Periodically syncs the segment files and writes a checkpoint, so that the WAL can be recycled. The phases
 // are:
 //   syncing    fdatasync each changed partition
-//   saving     write the state as key-value records (feature level 4 and above; see StateSaver)
+//   saving     write the state as key-value records (see StateSaver)
 //   file       atomically replace the checkpoint file
 //   releasing  remove the files that the checkpoint no longer references
 //
@@ -59,14 +59,17 @@ class Checkpointer {
   [[nodiscard]] bool save_progress();
   // Suspends or resumes checkpoints.
   void hold(bool held) { held_ = held; }
-  [[nodiscard]] bool held() const { return held_; }
+  // Returns true if checkpoints are suspended. Below kFeatureLevelMin, they are suspended unless a snapshot
+  // or a full WAL needs one. The earlier release can thus still read the data of a node that finds no
+  // majority.
+  [[nodiscard]] bool held() const;
   // Schedules a file of event ids (record deduplication keys) for removal after the next checkpoint.
   void forget(const ForgottenIds& ids) { forgotten_.push_back(ids); }
   // Returns true if WAL space will be freed by a checkpoint that is running, due or waiting for segment
   // writes.
   [[nodiscard]] bool makes_room(Nanos now);
-  // Sets the index covered by the checkpoint that recovery loaded.
-  void recovered(Index covered, Nanos now);
+  // Reports the checkpoint that recovery loaded.
+  void recovered(const Checkpoint& checkpoint, Nanos now);
 
   static constexpr std::string_view kFileName = "checkpoint";
   [[nodiscard]] static std::string path(const std::string& data_directory);
@@ -94,7 +97,6 @@ class Checkpointer {
   std::uint32_t sync_some();
   void on_synced(Errc code);
   void take_state();
-  void take_whole_state();
   std::uint32_t save_some();
   void start_file();
   void write_file();
@@ -111,6 +113,7 @@ class Checkpointer {
   Index covered_before_{0};  // index covered by the previous checkpoint
   Index deleted_at_{0};      // the last entry that moved a log start offset
   bool held_ = false;
+  bool has_old_level_ = false;  // the newest checkpoint is below kFeatureLevelMin
   bool files_changed_ = false;
   bool hurried_ = false;
   bool disk_full_ = false;

@@ -50,10 +50,8 @@ std::expected<Index, Errc> ReplicatedLog::append(logfmt::EntryKind kind, Partiti
   return finish(*allocation, kind, partition, bytes);
 }
 
-// Oversized entries need feature level 2, because release 0.1.0 cannot read frames above its frame size.
 bool ReplicatedLog::takes(std::uint64_t body_bytes) const {
-  return ring_.fits(body_bytes) ||
-         (context_.level >= FeatureLevel(2) && logfmt::entry_bytes(body_bytes) <= logfmt::kPayloadBytesMax);
+  return logfmt::entry_bytes(body_bytes) <= logfmt::kPayloadBytesMax;
 }
 
 std::expected<FrameRing::Allocation, Errc> ReplicatedLog::allocate(std::uint32_t body_bytes, For whom) {

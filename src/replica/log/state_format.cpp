@@ -4,14 +4,10 @@
 #include <map>
 
 #include "esc/base/crc32c.h"
+#include "esc/base/fields.h"
 
 namespace esc::replica {
 namespace {
-
-// The version of the metadata field is also its number of sections.
-constexpr std::uint32_t kCatalogOnly = 1;  // the field is the catalog itself, which starts with this version
-constexpr std::uint32_t kWithConsumerGroups = 2;
-constexpr std::uint32_t kWithTransactions = 3;  // written only if there is transaction state
 
 // The newest value of each key.
 using StateValues = std::map<std::string_view, ByteView>;
@@ -79,45 +75,11 @@ bool expand_partition(StateTables& tables, std::uint64_t oldest_producer, Checkp
 
 }  // namespace
 
-std::vector<std::byte> encode_metadata(StateSections sections) {
-  const std::uint32_t version =
-      sections[StateTable::transactional_ids].empty() ? kWithConsumerGroups : kWithTransactions;
-  std::vector<std::byte> metadata;
-  ByteWriter writer(metadata);
-  writer.number(version);
-  for (std::uint32_t table = 0; table < version; ++table)
-    writer.blob(sections[static_cast<StateTable>(table)]);
-  return metadata;
-}
-
-Result<StateSections> decode_metadata(ByteView metadata) {
-  StateSections sections;
-  if (metadata.empty()) return sections;
-  ByteReader reader(metadata);
-  const auto version = reader.number<std::uint32_t>();
-  if (version == kCatalogOnly) {
-    sections[StateTable::catalog].assign(metadata.begin(), metadata.end());
-    return sections;
-  }
-  if (version != kWithConsumerGroups && version != kWithTransactions) {
-    return fail(Errc::unsupported,
-                "the metadata in the checkpoint has version " + std::to_string(version) +
-                    ", but this build reads only versions 1 to 3; use the build that wrote it");
-  }
-  for (std::uint32_t table = 0; table < version; ++table) {
-    const ByteView state = reader.blob();
-    if (!state.empty()) sections[static_cast<StateTable>(table)].assign(state.begin(), state.end());
-  }
-  if (!reader.at_end()) return fail(Errc::corruption, "cannot decode the metadata in the checkpoint");
-  return sections;
-}
-
 std::string state_file_path(const std::string& directory, std::uint64_t generation) {
   return directory + "/" + std::string(kStateFilePrefix) + std::to_string(generation);
 }
 
 Status expand_state(Checkpoint& checkpoint, ByteView file, const std::string& path) {
-  if (checkpoint.level < kLevelOfStateRecords) return {};
   const SavedState& state = checkpoint.state;
   if (file.size() < state.file_bytes) return damaged_checkpoint(path, "it is too short");
   file = file.first(state.file_bytes);
@@ -128,7 +90,8 @@ Status expand_state(Checkpoint& checkpoint, ByteView file, const std::string& pa
   checkpoint.sections = expand_sections(tables);
   for (const auto& [key, value] : tables[StateTable::partitions]) {
     ByteReader reader(value);
-    CheckpointPartition& partition = checkpoint.partitions.emplace_back(decode_partition_value(reader));
+    CheckpointPartition& partition =
+        checkpoint.partitions.emplace_back(read_fields<CheckpointPartition>(reader));
     partition.memory_through = std::max(partition.memory_through, state.through);
     if (!reader.at_end() || key != as_text(state_key(partition.identity.id)) ||
         !expand_partition(tables, state.oldest_producer, partition))

@@ -1,8 +1,7 @@
-// The format of state records, the key-value pairs in which checkpoints store state at feature level 4 and
-// above (docs/formats/checkpoint.md), and the format of the metadata field that they replace.
+// The format of state records, the key-value pairs in which checkpoints store state
+// (docs/formats/checkpoint.md).
 #pragma once
 
-#include <array>
 #include <string>
 
 #include "checkpoint_format.h"
@@ -30,16 +29,6 @@ void write_section(std::vector<std::byte>& out, Section kind, auto&& body) {
   store_le(out.data() + at, static_cast<std::uint32_t>(out.size() - at - sizeof(std::uint32_t)));
 }
 
-// The key of a state record that belongs to a partition. It consists of the partition id and a number, such
-// as an offset. Both are big-endian, so that comparing keys byte by byte gives numeric order.
-using StateKey = std::array<std::byte, 12>;
-[[nodiscard]] inline StateKey state_key(PartitionId partition, std::int64_t number = 0) {
-  StateKey key{};
-  store_be(key.data(), partition.value());
-  store_be(key.data() + sizeof(std::uint32_t), number);
-  return key;
-}
-
 [[nodiscard]] std::string state_file_path(const std::string& directory, std::uint64_t generation);
 inline constexpr std::string_view kStateFilePrefix = "state-";
 
@@ -48,11 +37,6 @@ inline constexpr std::string_view kStateFilePrefix = "state-";
 [[nodiscard]] inline bool holds_partition_state(StateTable table) {
   return table >= StateTable::partitions && table <= StateTable::producers;
 }
-
-// These two convert between sections and Checkpoint::metadata, which has the tables 0 to 2 in order and no
-// tags.
-[[nodiscard]] std::vector<std::byte> encode_metadata(StateSections sections);
-[[nodiscard]] Result<StateSections> decode_metadata(ByteView metadata);
 
 // Fills in the sections and partitions of a decoded checkpoint from its state records. `file` holds the
 // contents of its state file. `path` appears only in error messages.

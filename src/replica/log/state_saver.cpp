@@ -72,7 +72,7 @@ void StateSaver::begin(Checkpoint& checkpoint, std::span<Partition* const> parti
 // A checkpoint in progress still includes the partition. The next one erases it.
 void StateSaver::before_deleting(Partition& partition) {
   group_.context.memory_changes(partition);
-  if (group_.context.level >= kLevelOfStateRecords) deleted_.push_back(partition.id());
+  deleted_.push_back(partition.id());
 }
 
 // The iteration continues after an error, so that the owners of the state need no cancellation logic.
@@ -127,7 +127,7 @@ void StateSaver::save_partition(Partition& partition) {
   if (everything_) before = {.record = {}, .segments = {}, .position = before.position};
   before.round = round_;
   CheckpointPartition& record = checkpoint_->partitions[before.position];
-  group_.derived_state.save_for_state_records(partition, record, forgotten_);
+  group_.derived_state.save(partition, record, forgotten_);
   before.aborted_until = partition.memory().transactions.known_until;
   save_segments(record, before);
   encoded_.clear();

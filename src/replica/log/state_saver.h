@@ -1,4 +1,4 @@
-// Saves a Raft group's state incrementally for a checkpoint at feature level 4 and above
+// Saves a Raft group's state incrementally for a checkpoint
 // (docs/decisions/0044-incremental-checkpoints.md).
 //
 // The checkpoint contains the state as it was when begin() was called. Saving is spread over several event

@@ -28,8 +28,6 @@ std::uint32_t Admission::do_work(Nanos now) {
   if (core.configurations().current_index() > core.commit_index() || core.configurations().full()) return 0;
   // A new member must not receive entries from before a forced reconfiguration.
   if (core.log().snapshot_index() < membership_->void_before()) return 0;
-  // A later leader must know from the feature level that there may be a placement.
-  if (peers_->placement().since != Index(0) && group_.context.level < kLevelOfPlacements) return 0;
   if (dismiss(now) || remove_unplaced(now)) return 1;
   for (const peer::PeerAddress& peer : group_.context.options.peers) {
     if (peer.node != group_.context.options.node && peers_->is_placed(peer.node) && evaluate(peer.node, now))
@@ -45,7 +43,7 @@ bool Admission::awaits_placement() const {
 
 bool Admission::may_change_members() {
   const Term term = group_.log.core().term();
-  if (confirmed_term_.value_or(term) == term || group_.context.level < kLevelOfPlacements ||
+  if (confirmed_term_.value_or(term) == term ||
       group_.context.is_injected(InjectedBug::new_leader_does_not_ask))
     return true;
   unconfirmed_term_ = term;

@@ -176,10 +176,7 @@ Result<StoredCatalog> read_stored_catalog(io::Files& files, const ReplicaLocatio
   auto found = read_checkpoint(files, Checkpointer::path(place.data_directory));
   if (!found) return std::unexpected(std::move(found.error()));
   Checkpoint checkpoint = std::move(*found).value_or(Checkpoint{});
-  auto sections = checkpoint.level >= kLevelOfStateRecords ? std::move(checkpoint.sections)
-                                                           : decode_metadata(checkpoint.metadata);
-  if (!sections) return std::unexpected(std::move(sections.error()));
-  StoredCatalog stored{.state = std::move((*sections)[StateTable::catalog]), .commands = {}};
+  StoredCatalog stored{.state = std::move(checkpoint.sections[StateTable::catalog]), .commands = {}};
   const auto add_commands = [&stored](const wal::RecoveredFrame& frame) {
     logfmt::EntryReader reader(frame.payload);
     while (const auto entry = reader.next()) {

@@ -82,11 +82,10 @@ bool empty_start_is_requested(io::Files& files, const std::string& path) {
 
 }  // namespace
 
-void encode(const MemberStatus& status, bool with_starts, std::vector<std::byte>& out) {
+void encode(const MemberStatus& status, std::vector<std::byte>& out) {
   ByteWriter writer(out);
   writer.number(static_cast<std::uint8_t>(status.state));
   encode_configuration(status.members, writer);
-  if (!with_starts) return;
   writer.number(static_cast<std::uint32_t>(status.starts.size()));
   for (const Start start : status.starts) put_start(writer, start);
   put_start(writer, status.remembered);
@@ -98,7 +97,6 @@ std::optional<MemberStatus> decode_member_status(ByteView bytes) {
   const auto members = decode_configuration(reader);
   if (!members || state > static_cast<std::uint8_t>(MemberStatus::State::lost)) return std::nullopt;
   MemberStatus status{.state = static_cast<MemberStatus::State>(state), .members = *members};
-  if (reader.at_end()) return status;
   status.starts.resize(std::min<std::size_t>(reader.count(sizeof(Start)), kStartsMax));
   for (Start& start : status.starts) start = get_start(reader);
   status.remembered = get_start(reader);
@@ -444,7 +442,7 @@ std::uint32_t Membership::notify() {
     MemberStatus said = status();
     said.starts = starts_.own();
     said.remembered = starts_.of(peer.node, links_->incarnation(peer.node));
-    encode(said, links_->level_max(peer.node) >= kLevelOfStarts, payload);
+    encode(said, payload);
     if (!links_->queue_service(peer.node, {kMemberStatus, 0}, payload)) continue;
     peer.to_report = false;
     peer.reported_at = group_.context.now;

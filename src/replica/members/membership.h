@@ -51,13 +51,12 @@ struct MemberStatus {
   //   lost     empty
   raft::Configuration members;
   // A Start identifies one run of a replica (starts.h). `starts` lists the sender's recent runs. `remembered`
-  // is the newest Start that the sender has stored for the receiver. Both fields are sent only to peers that
-  // support the feature level kLevelOfStarts.
+  // is the newest Start that the sender has stored for the receiver.
   std::vector<Start> starts{};
   Start remembered{};
 };
 
-void encode(const MemberStatus& status, bool with_starts, std::vector<std::byte>& out);
+void encode(const MemberStatus& status, std::vector<std::byte>& out);
 [[nodiscard]] std::optional<MemberStatus> decode_member_status(ByteView bytes);
 
 class Membership {

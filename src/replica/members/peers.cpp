@@ -15,7 +15,6 @@ namespace {
 
 // How long a send to a slow peer may pin the oldest frame of a full ring.
 constexpr Nanos kSlowSendWhenCrowded = 100 * kMillisecond;
-constexpr FeatureLevel kLevelOfWindows{4};
 
 // Returns true if the payload contains exactly the announced entries and this release can read them all.
 bool announces(const raft::AppendEntries& append, ByteView payload, FeatureLevel level_max) {
@@ -241,7 +240,7 @@ raft::Window Peers::window() {
 
 // Adds the receive window and the write time if the message is a reply to the leader.
 raft::Message Peers::with_window(raft::Message message) {
-  if (parts_.context.level < kLevelOfWindows || message.to != parts_.log.core().leader()) return message;
+  if (message.to != parts_.log.core().leader()) return message;
   const auto add_to = [this](auto* reply) {
     if (reply != nullptr) frees_room_ = reply->window.emplace(window()).freeing;
   };

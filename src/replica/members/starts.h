@@ -20,7 +20,6 @@
 
 #include "../log/file_saver.h"
 #include "esc/base/byte_codec.h"
-#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
 #include "esc/base/prng.h"
 #include "esc/base/units.h"
@@ -29,9 +28,6 @@
 namespace esc::replica {
 
 struct RaftGroupContext;
-
-// The feature level from which nodes exchange their starts.
-inline constexpr FeatureLevel kLevelOfStarts{2};
 
 struct Start {
   std::uint64_t number = 0;  // 0 if no start is known

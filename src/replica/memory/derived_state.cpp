@@ -97,18 +97,8 @@ void DerivedState::lose_leadership() {
   ids_.lose_leadership();
 }
 
-void DerivedState::save(Partition& partition, Index commit, CheckpointPartition& out,
+void DerivedState::save(Partition& partition, CheckpointPartition& out,
                         std::vector<ForgottenIds>& forgotten) {
-  save_sections(partition, out, forgotten, true);
-  out.memory_through = std::max(commit, out.memory_through);
-  if (context_.is_injected(InjectedBug::producers_not_in_checkpoint) ||
-      !producers_.table().remembers(partition.id()))
-    return;
-  write_section(out.memory, Section::producers, [&] { producers_.table().save(partition.id(), out.memory); });
-}
-
-void DerivedState::save_sections(Partition& partition, CheckpointPartition& out,
-                                 std::vector<ForgottenIds>& forgotten, bool with_aborted) {
   ids_.collect(partition, forgotten);
   branches_.forget_aborted(partition, out.state);
   const PartitionDerivedState& memory = partition.memory();
@@ -124,11 +114,10 @@ void DerivedState::save_sections(Partition& partition, CheckpointPartition& out,
   if (transactions.known_until > Offset(0) &&
       !context_.is_injected(InjectedBug::transactions_not_in_checkpoint)) {
     write_section(out.memory, Section::transactions, [&] {
-      if (with_aborted) return write_fields(writer, transactions);
       write_fields(writer, transactions.known_until);
       write_fields(writer, transactions.forgotten_until);
       write_fields(writer, transactions.open);
-      writer.number(std::uint32_t{0});
+      writer.number(std::uint32_t{0});  // aborted transactions
     });
   }
   if (memory.mirror_mark != nullptr)

@@ -40,23 +40,15 @@ class DerivedState {
   // Discards the state of uncommitted entries.
   void lose_leadership();
 
-  // Saves the partition's state as of `commit`. `out.state` must list the checkpoint's segments. Queues new
-  // event ids for writing, and adds obsolete event id files to `forgotten`.
-  void save(Partition& partition, Index commit, CheckpointPartition& out,
-            std::vector<ForgottenIds>& forgotten);
-  // Like save(), but omits producers and aborted transactions. An incremental checkpoint (StateSaver) stores
-  // those separately.
-  void save_for_state_records(Partition& partition, CheckpointPartition& out,
-                              std::vector<ForgottenIds>& forgotten) {
-    save_sections(partition, out, forgotten, false);
-  }
+  // Saves the partition's state, except for the producers and aborted transactions, which StateSaver stores
+  // separately. `out.state` must list the checkpoint's segments. Queues new event ids for writing, and adds
+  // obsolete event id files to `forgotten`.
+  void save(Partition& partition, CheckpointPartition& out, std::vector<ForgottenIds>& forgotten);
   // Replaces the state with the state saved in the checkpoint. The partitions that the checkpoint lists must
   // already exist. `path` appears only in error messages.
   [[nodiscard]] Status load(const Checkpoint& checkpoint, const std::string& path);
 
  private:
-  void save_sections(Partition& partition, CheckpointPartition& out, std::vector<ForgottenIds>& forgotten,
-                     bool with_aborted);
   [[nodiscard]] Status load(Partition& partition, const CheckpointPartition& record, const std::string& path);
 
   const RaftGroupContext& context_;

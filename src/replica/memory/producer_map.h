@@ -32,9 +32,6 @@ class ProducerMap {
   void erase_partition(PartitionId partition);
   void clear();
 
-  [[nodiscard]] bool any_of(PartitionId partition) const {
-    return partition.value() < chains_.size() && chains_[partition.value()].first != kNone;
-  }
   // Returns the least recently used key. Requires size() > 0.
   [[nodiscard]] ProducerKey oldest() const { return place(oldest_).key; }
   [[nodiscard]] ProducerKey newest() const { return place(newest_).key; }

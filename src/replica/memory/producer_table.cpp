@@ -122,18 +122,6 @@ void ProducerTable::clear() {
   time_ = 0;
 }
 
-void ProducerTable::save(PartitionId partition, std::vector<std::byte>& out) const {
-  const std::size_t start = out.size();
-  ByteWriter writer(out);
-  writer.number(std::uint32_t{0});
-  std::uint32_t count = 0;
-  map_.for_each(partition, [&](const ProducerKey& key, const ProducerState& state) {
-    ++count;
-    encode(key, state, writer);
-  });
-  store_le(out.data() + start, count);
-}
-
 void ProducerTable::begin_saving(StateRecords& out, bool everything) {
   out_ = &out;
   saving_above_ = everything ? 0 : saving_through_;

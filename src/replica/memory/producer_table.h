@@ -40,14 +40,11 @@ class ProducerTable {
   void forget(PartitionId partition);
   void clear();
 
-  [[nodiscard]] bool remembers(PartitionId partition) const { return map_.any_of(partition); }
   // Calls fn(const ProducerKey&, const ProducerState&) for each producer of the partition, oldest first.
   template <class F>
   void for_each(PartitionId partition, F&& fn) const {
     map_.for_each(partition, fn);
   }
-  // Appends the partition's encoded producers to `out` (docs/formats/checkpoint.md).
-  void save(PartitionId partition, std::vector<std::byte>& out) const;
   // Loads saved producers of `partition`. Call finish_load() after the last partition. Returns false for
   // malformed input, and the caller must then clear the table.
   [[nodiscard]] bool load(PartitionId partition, ByteView bytes);

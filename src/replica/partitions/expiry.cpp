@@ -69,10 +69,8 @@ bool Expiry::expire(Partition& partition, bool may_delete) {
                               .bytes = limits.bytes,
                               .now_ms = group_.context.expiry_time(),
                               .clock_steps_ms = group_.context.clock.steps_ms()};
-  if (group_.context.level >= kLevelOfQuietExpiry) {
-    rules.last_too = partition.next_offset() == partition.log().next_offset();
-    rules.since_ms = seen_in_future_ms_.value_or(group_.upgraded_ms);
-  }
+  rules.last_too = partition.next_offset() == partition.log().next_offset();
+  rules.since_ms = seen_in_future_ms_.value_or(group_.upgraded_ms);
   Offset point = partition.log().retention_point(rules);
   if (const auto at = partition.log().late_records_expire_at(rules))
     partition.set_due_deletion({{.at = *at}});

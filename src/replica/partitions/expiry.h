@@ -16,10 +16,6 @@ struct RaftGroupState;
 class Checkpointer;
 class Proposals;
 
-// The feature level from which retention may also delete a partition's active segment, and from which
-// segments without record timestamps expire by age.
-inline constexpr FeatureLevel kLevelOfQuietExpiry{2};
-
 class Expiry {
  public:
   Expiry(RaftGroupState& group, Proposals& proposals, Checkpointer& checkpointer)

@@ -18,9 +18,7 @@ void FetchThrottle::refresh_limits(Nanos now) {
   // The first request may precede the limits, and the fetch may then be busy with its files for a while.
   if (holds_slot_ && claimed_ != limits().priority) holds_slot_ = claim(limits().priority, now, INT64_MAX);
   const NodeId leader = group_.log.core().leader();
-  if (now < next_refresh_ || leader == NodeId(0) || peers_->level_max(leader) < kLevelOfCopyLimits ||
-      group_.context.options.level_max < kLevelOfCopyLimits)
-    return;
+  if (now < next_refresh_ || leader == NodeId(0)) return;
   if (peers_->queue_service(leader, {kCopyLimitsRequest, 0}, {})) next_refresh_ = now + kRefreshEvery;
 }
 

@@ -42,7 +42,7 @@ class FetchThrottle {
 
   RaftGroupState& group_;
   const std::unique_ptr<Peers>& peers_;
-  std::optional<CopyLimits> limits_;  // unset until the leader responds, which earlier releases never do
+  std::optional<CopyLimits> limits_;  // unset until the leader responds
   Nanos next_refresh_ = 0;
   bool holds_slot_ = false;
   CopyPriority claimed_ = CopyPriority::routine;  // the priority of the last claim

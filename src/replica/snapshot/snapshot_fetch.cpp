@@ -19,7 +19,6 @@ namespace {
 constexpr Nanos kResponseTimeoutMin = 500 * kMillisecond;
 constexpr Nanos kTryAgainAfter = 5 * kMillisecond;
 constexpr Nanos kNoCheckpointYet = 200 * kMillisecond;
-constexpr FeatureLevel kLevelOfSavedProgress{4};
 constexpr std::string_view kCaughtUp = "this replica has caught up with the leader's checkpoint";
 
 // Returns the leader's segment that contains `offset`. Its times are unknown if there is none.
@@ -242,7 +241,7 @@ void SnapshotFetch::start_over(const CheckpointPartition& record) {
 bool SnapshotFetch::save_progress() {
   const RaftGroupContext& context = group_.context;
   if (bytes_saved_ == bytes_fetched_ || context.now - saved_at_ < context.options.checkpoint_interval ||
-      checkpoint_.level < kLevelOfSavedProgress || group_.log.core().durable_hard_state().term == Term(0))
+      checkpoint_.level < kFeatureLevelMin || group_.log.core().durable_hard_state().term == Term(0))
     return false;
   const auto passed = [&](const auto& old) {
     return group_.partitions.find(old.first)->log().next_offset() >= old.second;
@@ -372,7 +371,7 @@ void SnapshotFetch::install() {
   neighbours_.checkpointer.state().forget_changes();
   neighbours_.applier.adopt_level(checkpoint_.level, checkpoint_.upgraded_ms);
   group_.catalog.adopt_fence(checkpoint_.catalog_fence);
-  if (Status status = group_.context.state_machines.load(checkpoint_); !status)
+  if (Status status = group_.context.state_machines.load(checkpoint_.sections); !status)
     return give_up("the leader's metadata cannot be decoded");
   for (const CheckpointPartition& record : checkpoint_.partitions) {
     Partition& partition = *group_.partitions.find(record.identity.id);

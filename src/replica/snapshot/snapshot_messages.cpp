@@ -33,7 +33,7 @@ void encode(const SnapshotState& message, ByteWriter& writer) {
 void encode(const SnapshotRecordsRequest& message, ByteWriter& writer) {
   writer.number(message.partition.value());
   writer.number(message.offset.value());
-  // Only oversized batches need this field, and they require feature level 2.
+  // Only oversized batches need this field.
   if (message.position > 0) writer.number(message.position);
 }
 

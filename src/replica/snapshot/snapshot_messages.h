@@ -5,7 +5,6 @@
 #include <optional>
 
 #include "esc/base/byte_codec.h"
-#include "esc/base/feature_level.h"
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
 #include "esc/replica/copy_claim.h"
@@ -80,8 +79,6 @@ struct SnapshotIds {
   Errc code = Errc::ok;  // not_found if the slice no longer exists; the fetch must restart
   ByteView entries;      // complete entries only
 };
-
-inline constexpr FeatureLevel kLevelOfCopyLimits{4};
 
 // The limits that the leader sets for a member's snapshot fetch.
 struct CopyLimits {

@@ -205,7 +205,7 @@ void SnapshotSource::on_disk_done() {
   phase_ = Phase::idle;
   if (state_file_) {
     check_state_file(ByteView(checkpoint_).subspan(checkpoint_size(checkpoint_)));
-  } else if (group_.context.level >= kLevelOfStateRecords) {
+  } else {
     auto checkpoint = decode_checkpoint(checkpoint_, path_);
     if (checkpoint && checkpoint->state.file_bytes > 0) {
       const SavedState& state = state_file_.emplace(std::move(checkpoint->state));

@@ -48,7 +48,6 @@ Index LeaderBranches::branch_of(const txn::Writer& writer) const {
 // before the previous transaction's end or marker would therefore be lost.
 bool LeaderBranches::holds_up(const txn::Writer& writer) const {
   if (!leading_) return false;
-  if (context_.level < txn::kSince) return true;  // this Raft group will reach the feature level shortly
   const auto found = branches_.find(writer.owner.producer);
   if (found == branches_.end() || branch_of(writer) != Index(0)) return false;
   const txn::Writer& other = found->second.writer;
@@ -61,10 +60,7 @@ std::expected<Index, Errc> LeaderBranches::enter(const txn::Writer& writer) {
   if (holds_up(writer)) return std::unexpected(Errc::timeout);
   const std::int64_t producer = writer.owner.producer;
   if (branches_.contains(producer)) return std::unexpected(Errc::stale_epoch);
-  const bool aborted_fit =
-      context_.level >= kLevelOfStateRecords || committed_.aborted() < kAbortedMaxOfLevel3;
-  if (!admits(kOpen, branches_.size() < kOpenMax, writer) || !admits(kAborted, aborted_fit, writer))
-    return std::unexpected(Errc::no_space);
+  if (!admits(kOpen, branches_.size() < kOpenMax, writer)) return std::unexpected(Errc::no_space);
   const std::uint64_t after = ends_[txn::coordinator_of(producer)];
   const auto index = append({.begins = true, .writer = writer, .number = after});
   if (index) ask_at(branches_[producer] = Live{{writer, after, *index}}, 0);
@@ -89,7 +85,6 @@ Participant::Uses LeaderBranches::take_uses() {
   uses[kEventIds].used = event_ids_;
   uses[kEventIds].maximum = kEventIdsMax;
   uses[kAborted].used = committed_.aborted();
-  uses[kAborted].maximum = context_.level < kLevelOfStateRecords ? kAbortedMaxOfLevel3 : 0;
   return uses;
 }
 
@@ -128,7 +123,7 @@ std::optional<wire::ErrorCode> LeaderBranches::branch_status(std::int64_t produc
 // --- coordinators ----------------------------------------------------------------------------------------
 
 void LeaderBranches::receive(const txn::Message& message) {
-  if (rejection() != Errc::ok || context_.level < txn::kSince) return;
+  if (rejection() != Errc::ok) return;
   // Every message but `joined` may end a branch, whose staged changes must enter the Raft log first.
   const TransactionalState* const state = context_.state_machines.transactional();
   if (message.kind != txn::Message::Kind::joined && state != nullptr && state->has_waiting_commands()) return;

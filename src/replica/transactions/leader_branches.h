@@ -24,10 +24,6 @@ class LeaderBranches final : public Participant {
   // those transactions. The limits exist because every replica keeps both in memory and in checkpoints.
   static constexpr std::size_t kOpenMax = 100'000;
   static constexpr std::size_t kEventIdsMax = 2'000'000;
-  // The number of tracked aborted transactions at which the Raft group rejects new branches. The limit
-  // applies only below feature level 4, where the checkpoint file must stay small enough for the previous
-  // release.
-  static constexpr std::size_t kAbortedMaxOfLevel3 = 2'000'000;
 
   LeaderBranches(const RaftGroupContext& context, const PartitionSet& partitions, TailCache& tail_cache,
                  ReplicatedLog& log, const Branches& committed)

@@ -17,6 +17,7 @@ from .programs import ROOT
 DATA = ROOT / "tests" / "data"
 CONTENTS = "contents.json"
 EARLY_LEVELS = {"0.1.0": 1, "0.2.0-dev": 2}  # these archives do not state their feature level
+LEVEL_MIN = 4  # the current build raises older data to this feature level by itself
 FREQUENT_CHECKPOINTS = (
     TUNING.replace("[tuning]\n", "[tuning]\nretention_check_interval_ms = 100\n") +
     "[tuning.wal]\nsegment_bytes = '1MiB'\nbytes_max = '8MiB'\nspare_segments = 1\n[tuning.batch]\nframe_bytes_max = '256KiB'\n"
@@ -116,8 +117,9 @@ class Archive:
         self.source = ArchiveCluster(source_context(context), 1, now) if "mirrors" in self.contents else None
 
     def start(self) -> ArchiveCluster:
-        """Starts the nodes, and checks that they have the archive's feature level."""
+        """Starts the nodes, and checks that they have the archive's feature level or have raised it to LEVEL_MIN."""
         self.cluster.start()
+        self.level = max(self.level, LEVEL_MIN)
         self.check_level()
         return self.cluster
 

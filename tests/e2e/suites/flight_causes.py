@@ -191,7 +191,7 @@ def a_large_compressed_batch(context: Context) -> None:
 
 @test(timeout=240)
 def an_incremental_checkpoint_appears_in_timelines(context: Context) -> None:
-    """It rarely makes a request slow. The suite upgrade_features tests the checkpoints of feature level 3, which do."""
+    """It rarely makes a request slow."""
     server, client = start(context, "--set", "tuning.checkpoint.interval_ms=100", partitions=100)
     add_60000_producer_states(client)
 

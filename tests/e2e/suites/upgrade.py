@@ -4,8 +4,10 @@ The tests read the last release's feature level from its cluster. If the current
 finalization locks the last release out.
 """
 
+import re
 from pathlib import Path
 
+from harness.archives import Archive
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import TUNING, Cluster, Node
 from harness.esctl import FAILURE
@@ -116,6 +118,28 @@ def a_cluster_is_upgraded_rolled_back_and_finalized_under_load(context: Context)
     cluster.stop_all()
     # A node that resynchronizes an idle partition from a snapshot keeps the file of its deleted records until the next write.
     cluster.check_equal_logs(but_for=[".table", "quiet"])
+
+
+@test(timeout=200)
+def a_rolling_upgrade_below_level_4_is_rejected_and_can_be_rolled_back(context: Context) -> None:
+    old, archive = released(), Archive(context, "0.4.0/unfinalized-from-0.3.0")
+    cluster = archive.cluster
+    install(cluster.nodes, old)
+    cluster.start()
+    node = cluster[2]  # it dials one node, and accepts the connection of another
+    check_equal(node.stop(), 0, "exit code")
+    install([node], context.build_dir)
+    node.start()
+    eventually(lambda: all(re.search(rf"peer_refused.*peer={peer}.*upgrade all nodes together", node.log()) for peer in (1, 3)),
+               what="the node names the fix")
+    check(not node.serves(), "the node serves clients below feature level 4")
+    restart_with(node, old)
+    archive.check_level()
+    archive.verify()
+
+    archive.finalize()
+    restart_with(node, context.build_dir)
+    archive.verify()
 
 
 @test(timeout=200)

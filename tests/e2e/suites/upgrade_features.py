@@ -1,34 +1,25 @@
-"""The current build runs on archived data of an older feature level, and enables the new features only after the finalization.
+"""The features of each level work on archived data: those up to level 4 by themselves, and later ones after the finalization.
 
-Each such feature has an entry in NEWS: it must not work before `esctl cluster upgrade --finalize`, and must work afterward.
+Each feature has an entry in NEWS.
 """
 
 import itertools
-import json
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from harness.archives import DATA, Archive, unpack
+from harness.archives import Archive
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import Cluster
 from harness.esctl import FAILURE, USAGE, Esctl
-from harness.history import access, feature_level, topics
+from harness.history import feature_level, topics
 from harness.history.layout import esctl_of
 from harness.protocol import RawClient
-from harness.records import Record, batch_of
+from harness.records import Record
 from harness.server import run_to_end
-from harness.transactions import TRANSACTION, TRANSACTIONAL, Reader, Transactor, transaction_version
-from harness.web import Web, web_port
-from suites.bearer_tokens import with_token
-from suites.console_logins import CONSOLE
+from harness.transactions import Reader, Transactor, transaction_version
 from suites.current_clients import CONSUMER_GROUP_HEARTBEAT
-from suites.flight_causes import add_60000_producer_states, report
-from suites.logins import change
-from suites.more_groups import restart
-from suites.revocation import check_new_password_ends_the_old
 from suites.settings import alter
-from suites.tokens import AUDIENCE, ISSUER, Key, code_for
 from suites.user_import import DENY, create_acls
 
 LEVEL = 5  # the highest feature level of the current build
@@ -84,29 +75,11 @@ def only_a_limit_keeps_from_more_groups(cluster: Cluster) -> bool:
 
 
 def accepts_moves(cluster: Cluster) -> bool:
-    """Only a cluster that can move replicas checks the nodes of a move."""
     code, _, errors = run_to_end(cluster.context.esctl, "--bootstrap", cluster.bootstrap, "--timeout", "2", "cluster", "move", "0", "99")
     return code == FAILURE and "there is no node 99" in errors
 
 
-def is_refused_a_transaction(cluster: Cluster) -> bool:
-    """At once, and with words that the developer finds in a log."""
-    with cluster[1].connect() as client:
-        found = client.call("FindCoordinator", 4, {"key_type": TRANSACTION, "coordinator_keys": ["any"]})["coordinators"][0]
-        if found["error_code"] in (0, 15):
-            return False
-        begun = client.call("InitProducerId", 4, {"transactional_id": "any", "transaction_timeout_ms": 1000, "producer_id": -1, "producer_epoch": -1})
-        written = client.produce("quiet", 0, batch_of([b"x"], producer_id=5, producer_epoch=0, base_sequence=0, attributes=TRANSACTIONAL,
-                                                      base_timestamp=cluster.now_ms()))
-    check_equal((found["error_code"], begun["error_code"]), (31, 53), "FindCoordinator and InitProducerId of a transactional id")
-    check("transactions" in found["error_message"], f"it says: {found['error_message']}")
-    check(written["error_code"] != 0, "a transactional batch is stored")
-    return True
-
-
 def transactions_work(cluster: Cluster) -> bool:
-    if is_refused_a_transaction(cluster):
-        return False
     topic = f"transacted-{next(TOPIC_NUMBERS)}"
     cluster.create_topic(topic, 3)
     writer = Transactor(cluster, "first").init()
@@ -130,20 +103,14 @@ def takes_group_members(cluster: Cluster) -> bool:
 
 
 def accepts_mirrors(cluster: Cluster) -> bool:
-    """Only a cluster that can have mirrors requires ACLs or --open for a new one."""
     _, _, errors = run_to_end(cluster.context.esctl, "mirror", "--socket", cluster[1].own_socket, "create", "any", "--from", cluster[1].bootstrap)
-    check("--open" in errors or "esctl cluster upgrade --finalize" in errors, f"esctl mirror create says: {errors}")
     return "--open" in errors
 
 
 def has_latency_budgets(cluster: Cluster) -> bool:
-    setting, works = "produce.latency.budget.ms=5000", set()
-    for command in (("config", "set"), ("topic", "alter", "quiet", "--set"), ("topic", "create", f"budget-{next(TOPIC_NUMBERS)}", "-c")):
-        code, _, errors = run_to_end(cluster.context.esctl, "--bootstrap", cluster[1].bootstrap, *command, setting)
-        check(code == OK or "feature level" in errors or "--finalize" in errors, f"esctl {' '.join(command)} says: {errors}")
-        works.add(code == OK)
-    check_equal(len(works), 1, "the different results of the three commands")
-    return works.pop()
+    commands = (("config", "set"), ("topic", "alter", "quiet", "--set"), ("topic", "create", f"budget-{next(TOPIC_NUMBERS)}", "-c"))
+    esctl = (cluster.context.esctl, "--bootstrap", cluster[1].bootstrap)
+    return all(run_to_end(*esctl, *command, "produce.latency.budget.ms=5000")[0] == OK for command in commands)
 
 
 NEWS = [
@@ -177,11 +144,8 @@ def check_news(cluster: Cluster, level: int) -> None:
             eventually(lambda news=news: news.works(cluster), what=f"at level {level} {news.what}")
         else:
             check(not news.works(cluster), f"at level {level} already {news.what}")
-    if level < 4:
-        check(not has_node_links(cluster), f"a node link has opened at level {level}")
-    elif len(cluster.nodes) > 1:
-        eventually(lambda: has_node_links(cluster), what="the nodes open node links")
     if len(cluster.nodes) > 1:
+        eventually(lambda: has_node_links(cluster), what="the nodes open node links")
         eventually(lambda: writes_fences(cluster) == (level >= 5), what=f"fences are written only from level 5 (now {level})")
 
 
@@ -255,15 +219,15 @@ def an_operator_is_told_what_an_upgrade_needs(context: Context) -> None:
     says("upgrade", "--finalise", code=USAGE, words="--finalise")
     says("upgrade", "now", code=USAGE, words="now")
     says("upgrde", code=USAGE, words="did you mean upgrade")
-    says("upgrade", words=f"Feature level: 1,highest supported: {LEVEL},Not ready,node 3")
+    says("upgrade", words=f"Feature level: 4,highest supported: {LEVEL},Not ready,node 3")
     says("upgrade", "--finalize", code=FAILURE, words="node 3,esctl node remove")
     check_equal(cluster.ask(finalize_without_esctl), POLICY_VIOLATION, "the controller's response")
-    check_equal(feature_level(cluster), 1, "the feature level after the rejections")
+    check_equal(feature_level(cluster), 4, "the feature level after the rejections")
 
     cluster[3].start()
     check_equal(esctl.json("cluster", "upgrade")["ready"], True, "ready to finalize right after the last start")
     eventually(lambda: levels(cluster)[1] == dict.fromkeys((1, 2, 3), LEVEL), what=f"all nodes support feature level {LEVEL}")
-    says("upgrade", words="Feature level: 1,Ready to finalize: run esctl cluster upgrade --finalize")
+    says("upgrade", words="Feature level: 4,Ready to finalize: run esctl cluster upgrade --finalize")
     cluster[3].stop()  # a node that is down counts with the release that it ran last
     for _ in range(2):
         says("upgrade", "--finalize", words=f"Feature level: {LEVEL},The upgrade is complete")
@@ -275,42 +239,3 @@ def an_operator_is_told_what_an_upgrade_needs(context: Context) -> None:
     cluster[3].start()
     eventually(lambda: feature_level(cluster) == LEVEL, what="node 3 follows")
     cluster.stop_all()
-
-
-@test(timeout=200)
-def passwords_and_sessions_can_be_ended_at_level_3(context: Context) -> None:
-    cluster = Archive(context, "0.3.0/single", real_time=True).start()
-    node, user = cluster[1], "saved.user"
-    change(node, context, "create", "root", "--administrator", password="old")
-    key, keys = Key(context.dir, "first"), context.dir / "keys.json"
-    keys.write_text(json.dumps({"keys": [key.jwk()]}))
-    node.config.write_text(node.config.read_text().replace("[kafka]\n", "[kafka]\nrequire_authentication = true\n") +
-                           f"[admin]\nlisten = '127.0.0.1:0'\n[oauth]\nissuer = '{ISSUER}'\naudience = '{AUDIENCE}'\njwks_file = '{keys}'\n")
-    node.needs_login = True
-    restart(node)
-    check_new_password_ends_the_old(context, node, user, access.PASSWORD)
-    web = Web(web_port(node))
-    cookie = web.ask("POST", "/api/session", {"user": user, "password": "new"}, **CONSOLE).fields["set-cookie"].partition(";")[0]
-    check_equal(web.ask("DELETE", "/api/session", Cookie=cookie, **CONSOLE).status, 204, "a logout at level 3")
-    check_equal(web.ask("GET", "/api/topics", Cookie=cookie).status, 401, "the session after it")
-    check_equal(code_for(node, key.token("job")), 0, "a Kafka client's token at level 3")
-    check("feature level 4" in with_token(node, key.token("job")).ask("GET", "/topics").json["message"], "a bearer token at level 3")
-
-
-@test(timeout=240)
-def the_flight_recorder_names_a_checkpoint_with_60000_producer_states(context: Context) -> None:
-    """Below feature level 4, each checkpoint writes all states."""
-    unpack(context, DATA / "0.3.0/single.tar.xz")
-    server = context.server(data_dir=context.dir / "node-1")
-    with server.start("--profile", "ci", "--cores", "1", "--set", "tuning.checkpoint.interval_ms=200").connect(60) as client:
-        client.create_topic("t", 3)
-        client.create_topic("other", 300)
-        eventually(lambda: client.produce("other", 299, batch_of([b"first"]))["error_code"] == 0)
-        add_60000_producer_states(client, step=3)  # all in one of the three Raft groups
-
-        def sentences() -> list[str]:
-            for number in range(2000):  # to each Raft group, because an idle one writes no checkpoint
-                check_equal(client.produce("t", number % 3, batch_of([b"x"]))["error_code"], 0, "produce")
-            found = [cause["sentence"] for cause in report(context, server)["causes"]]
-            return found if any(each.endswith("mostly during a checkpoint") for each in found) else []
-        context.note("; ".join(eventually(sentences, 120)))

@@ -2,7 +2,7 @@
 
 from harness.archives import Archive
 from harness.cases import Context, check, check_equal, eventually, test
-from harness.esctl import FAILURE, Esctl
+from harness.esctl import Esctl
 from suites.more_groups import join, restart
 from suites.moves import move, operator
 from suites.scale_out import add, balanced_groups
@@ -15,7 +15,6 @@ def upgrade_and_scale_out(context: Context, release: str) -> None:
     cluster = archive.start()
     traffic = Traffic(cluster)
     esctl = operator(context, cluster)
-    esctl.fails(FAILURE, "esctl cluster upgrade --finalize", "balance", "--replicas", "3")
     archive.finalize()
     traffic.goes_on("after the finalization")
     check_equal(esctl.json("balance")["replication_factor"], None, "the replication factor of a released configuration")
@@ -63,8 +62,6 @@ def data_of_release_0_3_0_moves_to_a_new_node(context: Context) -> None:
     cluster = archive.start()
     join(context, cluster)
     esctl = operator(context, cluster)
-    esctl.fails(FAILURE, "esctl cluster upgrade --finalize", "cluster", "move", "1", "4,2,3")
-    archive.finalize()
     move(cluster, esctl, 1, 4, 2, 3)
     move(cluster, esctl, 1, 1, 4, 2)
     move(cluster, esctl, 0, 4, 3, 2)

@@ -69,7 +69,6 @@ class Model {
   Fence committed_fence(RaftGroupId group, Index commit, Fence fence, NodeId node);
   // Reports the feature level of a replica of Raft group 0.
   void reached_level(FeatureLevel level) { level_ = std::max(level_, level); }
-  [[nodiscard]] bool has_large_batches() const { return level_ > kFeatureLevelFirst; }
   [[nodiscard]] bool has_fences() const { return level_ >= kLevelOfFences; }
   // A committed batch, as it is stored and served.
   void committed_batch(std::int32_t partition, const wire::BatchView& batch, const std::string& who);

@@ -127,8 +127,7 @@ void Observer::observe_members(const replica::RaftGroup& group, Seen& seen) {
   seen.members_index = core.configurations().current_index();
   if (seen.led != core.term()) {
     seen.placement_at_election = newest;
-  } else if (!has_same_nodes(core.configuration(), seen.members) && since < seen.placement_at_election &&
-             group.level() >= kLevelOfPlacements) {
+  } else if (!has_same_nodes(core.configuration(), seen.members) && since < seen.placement_at_election) {
     world_.model.fail(fmt::format("{} changes the members of Raft group {} by an outdated placement",
                                   host_.name(), group.id().value()));
   }

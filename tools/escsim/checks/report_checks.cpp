@@ -75,7 +75,6 @@ std::string wrong_reported_leader(const Host& host, const World& world) {
 std::string outdated_report(const std::vector<std::unique_ptr<Host>>& hosts) {
   for (const auto& host : hosts) {
     broker::Broker& broker = host->shards().front()->broker();
-    if (broker.context().cluster().level() < peer::kLevelOfNodeLinks) continue;
     if (broker.context().metrics().node_links.value() + 1 != std::ssize(hosts))
       return host->name() + " lacks a node link";
     for (const auto& sender : hosts) {

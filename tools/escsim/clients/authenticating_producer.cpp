@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 
+#include "esc/base/base64.h"
 #include "esc/wire/api/sasl_authenticate.h"
 #include "esc/wire/api/sasl_handshake.h"
 
@@ -28,13 +29,6 @@ std::string hmac_of(std::string_view key, std::string_view text) {
   HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
        reinterpret_cast<const unsigned char*>(text.data()), text.size(), out.data(), &bytes);
   return {reinterpret_cast<const char*>(out.data()), bytes};
-}
-
-std::string base64_of(std::string_view bytes) {
-  std::vector<unsigned char> out(4 * (bytes.size() / 3 + 1) + 1);
-  const int size = EVP_EncodeBlock(out.data(), reinterpret_cast<const unsigned char*>(bytes.data()),
-                                   static_cast<int>(bytes.size()));
-  return {reinterpret_cast<const char*>(out.data()), static_cast<std::size_t>(size)};
 }
 
 }  // namespace
@@ -132,7 +126,7 @@ std::string AuthenticatingProducer::forge(std::string_view challenge) const {
   std::string proof = hmac_of(salted, "Client Key");
   const std::string signature = hmac_of(credential.stored_key, text);
   for (std::size_t i = 0; i < proof.size(); ++i) proof[i] = static_cast<char>(proof[i] ^ signature[i]);
-  return unproven + ",p=" + base64_of(proof);
+  return unproven + ",p=" + to_base64(proof);
 }
 
 void AuthenticatingProducer::on_authenticated() {

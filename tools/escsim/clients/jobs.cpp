@@ -5,16 +5,9 @@
 #include <algorithm>
 
 namespace esc::escsim {
-namespace {
 
-constexpr FeatureLevel kLevelOfJobs{3};
-
-}  // namespace
-
-Jobs::Jobs(World& world, std::uint32_t first_host, const Prng& prng,
-           const std::vector<std::unique_ptr<Host>>& hosts)
-    : hosts_(hosts),
-      ledger_(world.model, world.scenario),
+Jobs::Jobs(World& world, std::uint32_t first_host, const Prng& prng)
+    : ledger_(world.model, world.scenario),
       reader_(world, first_host, "reader", prng.fork(first_host), ledger_) {
   std::uint32_t host = first_host;
   const auto make = [&](std::string_view role, std::uint32_t job) {
@@ -42,13 +35,8 @@ void Jobs::heal() {
 
 std::string Jobs::unhealed() const {
   if (!reader_.quiet()) return "the output topic of the jobs does not exist";
-  // A new cluster that loses its processes in its first moments may not have risen by itself.
-  const bool offered = std::ranges::any_of(hosts_, [](const auto& host) {
-    const replica::RaftGroup* const group = host->group(RaftGroupId(0));
-    return group != nullptr && group->level() >= kLevelOfJobs;
-  });
   for (const auto& mover : movers_) {
-    if (offered && mover->commits() <= commits_at_heal_[mover->job()])
+    if (mover->commits() <= commits_at_heal_[mover->job()])
       return fmt::format("job {} commits no transaction", mover->job());
   }
   return {};

@@ -14,8 +14,7 @@ namespace esc::escsim {
 
 class Jobs {
  public:
-  Jobs(World& world, std::uint32_t first_host, const Prng& prng,
-       const std::vector<std::unique_ptr<Host>>& hosts);
+  Jobs(World& world, std::uint32_t first_host, const Prng& prng);
 
   void start();
   void heal();
@@ -28,7 +27,6 @@ class Jobs {
   void check();
 
  private:
-  const std::vector<std::unique_ptr<Host>>& hosts_;
   Ledger ledger_;
   CommittedReader reader_;
   std::vector<std::unique_ptr<Mover>> movers_;  // by job

@@ -125,7 +125,6 @@ void Mover::ask_coordinator(bool of_group, const Call& call, Hear hear) {
   std::int32_t& node = of_group ? group_coordinator_ : coordinator_;
   if (node == 0) {
     const auto any = static_cast<std::int32_t>(prng_.between(1, world_.scenario.nodes));
-    // A cluster that does not have the level yet refuses.
     return send(any, find_coordinator_call(who_, of_group), false, [this, &node](const CallResult& told) {
       if (told.code != ErrorCode::none) return pause(kErrorPause, 3 * kErrorPause);
       node = static_cast<std::int32_t>(told.number);
@@ -165,8 +164,6 @@ void Mover::init() {
   if (step_ == Step::init) floor_at_init_ = ledger_.moved(job_);
   ask_coordinator(false, init_call(who_, timeout_ms_), [this](const CallResult& told) {
     const bool first = step_ == Step::init;
-    // The coordinator's group may get the level later than the node that has named it.
-    if (first && told.code == ErrorCode::transactional_id_authorization_failed) return restart();
     if (told.code == ErrorCode::none) take_epoch(told);
     proceed(told, first ? Step::locate : Step::read);
   });

@@ -200,31 +200,26 @@ void TopicRecreator::report() const {
 
 void TopicRecreator::produce(std::int32_t partition) {
   Batch batch = make_batch(next_number_, {});
-  // At feature level 1, a batch must fit into a WAL frame with its headers. Small frames have a quarter of
-  // the usual size.
-  const bool may_be_too_large = !world_.model.has_large_batches() && world_.scenario.frames_differ &&
-                                batch.bytes.size() > world_.scenario.frame_bytes_max / 8;
   ++in_flight_;
-  send(
-      partition, batch.bytes,
-      [this, partition, may_be_too_large, numbers = std::move(batch.numbers),
-       deleted = world_.model.deleted_generations()](const ByteView* body) {
-        --in_flight_;
-        const auto result = body == nullptr ? std::nullopt : outcome(*body);
-        if (!result) return;
-        if (result->code == ErrorCode::none) {
-          acknowledged_ += numbers.size();
-          world_.trace.fold(numbers.front(), static_cast<std::uint64_t>(result->base_offset));
-          world_.trace.note(name_, "partition {}: records {}..{} acknowledged at offset {}", partition,
-                            numbers.front(), numbers.back(), result->base_offset);
-          return world_.model.acknowledged_recreated(partition, result->base_offset, numbers, deleted);
-        }
-        world_.trace.event(name_, "partition {}: records {}.. rejected: {}", partition, numbers.front(),
-                           wire::to_string(result->code));
-        if (!is_expected(result->code) && !(may_be_too_large && result->code == ErrorCode::message_too_large))
-          world_.model.fail(fmt::format("{}: a producer received {}", name_, wire::to_string(result->code)));
-        forget_leaders();
-      });
+  send(partition, batch.bytes,
+       [this, partition, numbers = std::move(batch.numbers),
+        deleted = world_.model.deleted_generations()](const ByteView* body) {
+         --in_flight_;
+         const auto result = body == nullptr ? std::nullopt : outcome(*body);
+         if (!result) return;
+         if (result->code == ErrorCode::none) {
+           acknowledged_ += numbers.size();
+           world_.trace.fold(numbers.front(), static_cast<std::uint64_t>(result->base_offset));
+           world_.trace.note(name_, "partition {}: records {}..{} acknowledged at offset {}", partition,
+                             numbers.front(), numbers.back(), result->base_offset);
+           return world_.model.acknowledged_recreated(partition, result->base_offset, numbers, deleted);
+         }
+         world_.trace.event(name_, "partition {}: records {}.. rejected: {}", partition, numbers.front(),
+                            wire::to_string(result->code));
+         if (!is_expected(result->code))
+           world_.model.fail(fmt::format("{}: a producer received {}", name_, wire::to_string(result->code)));
+         forget_leaders();
+       });
 }
 
 // A part of what it has read is deleted.

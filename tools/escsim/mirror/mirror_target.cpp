@@ -56,9 +56,6 @@ class MirrorTarget::Operator final : public Client {
     if (!reply) return world_.model.fail(name_ + ": malformed AlterMirror response");
     world_.trace.event(name_, "AlterMirror action {}: {} {}", std::to_underlying(actions_.front()),
                        wire::to_string(reply->error_code), reply->error_message);
-    // A new cluster that crashes in its first moments may stay at feature level 1.
-    if (reply->error_code == wire::ErrorCode::policy_violation)
-      any_link()->call(wire::UpgradeRequest{.finalize = true}, 0, kCallTimeout, [](const ByteView*) {});
     if (reply->error_code != wire::ErrorCode::none) return;
     if (actions_.front() == wire::MirrorAction::start) {
       next_ += prng_.between(0, world_.scenario.chaos_time);

@@ -1,11 +1,11 @@
 #include "mirror_thread.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
 #include "esc/auth/credential.h"
+#include "esc/base/host_port.h"
 #include "esc/client/inbox.h"
 #include "esc/mirror/service.h"
 #include "esc/wire/api/mirror_progress.h"
@@ -29,10 +29,8 @@ class MirrorConnection final : public io::ConnectionHandler {
  public:
   MirrorConnection(mirror::Environment& environment, io::Loop& loop, std::string_view address)
       : environment_(environment), loop_(loop) {
-    const std::size_t colon = address.rfind(':');
-    std::uint16_t port = 0;
-    std::from_chars(address.data() + colon + 1, address.data() + address.size(), port);
-    const auto id = loop.connect(std::string(address.substr(0, colon)), port, *this);
+    const HostPort target = split_host_port(address).value();
+    const auto id = loop.connect(target.host, target.port, *this);
     ESC_ASSERT(id.has_value());
     id_ = *id;
   }

@@ -32,7 +32,6 @@ void RaftGroupAdder::raise_count() {
     if (!answer) return world_.model.fail(name_ + ": malformed response");
     world_.trace.event(name_, "adds Raft groups: {}", wire::to_string(answer->error_code));
     if (answer->error_code == wire::ErrorCode::none) added_ = world_.scenario.later_groups;
-    if (answer->error_code == wire::ErrorCode::invalid_request) finalize();
   });
 }
 
@@ -50,7 +49,6 @@ void RaftGroupAdder::split() {
     const wire::ErrorCode code = answer->error_code;
     world_.trace.event(name_, "splits Raft group {}: {} {}", parent, wire::to_string(code),
                        answer->error_message);
-    if (code == wire::ErrorCode::policy_violation) finalize();
     if (code != wire::ErrorCode::none && code != wire::ErrorCode::duplicate_resource) return;
     if (code == wire::ErrorCode::none && world_.catalogs.raft_groups() <= child)
       world_.model.fail(name_ + ": a split was acknowledged, but has not begun");
@@ -86,17 +84,10 @@ void RaftGroupAdder::set_factor(std::int8_t type, std::string_view name, std::st
                        return world_.model.fail(name_ + ": malformed response");
                      const wire::ErrorCode code = answer->responses[0].error_code;
                      world_.trace.event(name_, "sets {}: {}", key, wire::to_string(code));
-                     if (code == wire::ErrorCode::invalid_config) finalize();
                      if (code != wire::ErrorCode::none) return;
                      next_ += prng_.between(0, world_.scenario.chaos_time / 2);
                      on_success();
                    });
-}
-
-// A new cluster that crashes in its first moments may stay at feature level 1.
-void RaftGroupAdder::finalize() {
-  any_link()->call(wire::UpgradeRequest{.finalize = !world_.scenario.upgrades}, 0, kCallTimeout,
-                   [](const ByteView*) {});
 }
 
 }  // namespace esc::escsim

@@ -25,7 +25,6 @@ class RaftGroupAdder final : public Client {
   void raise_topic_factor();
   void set_factor(std::int8_t type, std::string_view name, std::string_view key, std::string_view factor,
                   std::function<void()> on_success);
-  void finalize();
 
   bool asking_ = false;
   bool raised_topic_factor_ = false;

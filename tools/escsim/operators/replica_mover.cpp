@@ -37,10 +37,6 @@ Nanos ReplicaMover::work(Nanos now) {
     world_.trace.event(name_, "{}: {}", what, wire::to_string(answer->error_code));
     if (answer->error_code == wire::ErrorCode::none)
       next_ += prng_.between(0, 2 * world_.scenario.move_every);
-    // A new cluster that crashes in its first moments may stay at feature level 1.
-    if (answer->error_code == wire::ErrorCode::policy_violation)
-      any_link()->call(wire::UpgradeRequest{.finalize = !world_.scenario.upgrades}, 0, kCallTimeout,
-                       [](const ByteView*) {});
   });
   return now + 50 * kMillisecond;
 }

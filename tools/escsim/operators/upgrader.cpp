@@ -16,13 +16,10 @@ Upgrader::Upgrader(World& world, std::uint32_t host_number, std::string name, Pr
                    std::vector<std::unique_ptr<Host>>& hosts)
     : Client(world, host_number, std::move(name), prng),
       hosts_(hosts),
-      old_(static_cast<std::uint16_t>(prng_.chance(1, 2) || world.scenario.jobs > 0
-                                          ? kFeatureLevelMax.value() - 1
-                                          : prng_.fork(1).between(1, 3))),
       turns_(prng_.chance(1, 2) ? 2 * prng_.between(1, 2) : 0),
       // A downgraded node counts with its previous release until it reports. A removed node does not count.
       may_ask_early_(turns_ == 0 && !world.scenario.nodes_change && prng_.chance(1, 2)) {
-  for (const auto& host : hosts_) host->install(old_);
+  for (const auto& host : hosts_) host->install(kFeatureLevelMin);
 }
 
 Nanos Upgrader::work(Nanos now) {
@@ -56,7 +53,7 @@ bool Upgrader::all_replaced() const {
 
 void Upgrader::turn() {
   --turns_;
-  goal_ = goal_ == kFeatureLevelMax ? old_ : kFeatureLevelMax;
+  goal_ = goal_ == kFeatureLevelMax ? kFeatureLevelMin : kFeatureLevelMax;
 }
 
 // A restart, or whatever ends the process that runs, makes it another one. Now and then the way back begins

@@ -27,7 +27,6 @@ class Upgrader final : public Client {
   [[nodiscard]] bool all_replaced() const;
 
   std::vector<std::unique_ptr<Host>>& hosts_;
-  FeatureLevel old_;  // of the earlier release that all nodes begin with
   FeatureLevel goal_ = kFeatureLevelMax;
   std::int64_t turns_;  // back and up again, that are left
   bool may_ask_early_;  // to finalize while some node cannot follow: it must be refused

@@ -1,0 +1,2 @@
+module_sources = files('checkpoint.cpp')
+module_needs = ['base']
