@@ -23,6 +23,9 @@ enum class CommandKind : std::uint8_t {
   release = 10
 };
 
+// The encoded size of an offset without its topic name and metadata.
+inline constexpr std::size_t kOffsetBytesMin = 4 + 16 + 8 + 4 + 8 + 4 + 4;
+
 struct State::Decoded {
   struct Offset {
     std::string topic;

@@ -82,13 +82,6 @@ struct Users : testing::Test {
 
   World world{1, with_listeners()};
   std::string said;
-
-  void SetUp() override {
-    world.lead();
-    world.finalize();
-    ASSERT_TRUE(
-        world.turn_until([&] { return world.broker->context().cluster().level() == kFeatureLevelMax; }));
-  }
 };
 
 TEST_F(Users, are_created_changed_and_deleted) {
