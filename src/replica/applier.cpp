@@ -67,13 +67,18 @@ void Applier::apply_change(std::uint64_t serial) {
       if (record.index == Index(1))
         begun_at_ = std::max(kFeatureLevelFirst, FeatureLevel(header_of(record).level_max));
       break;
-    case logfmt::EntryKind::level: adopt_level(decode_level(body), header_of(record).timestamp_ms); break;
-    case logfmt::EntryKind::catalog_fence: parts_.catalog.adopt_fence(decode_fence(body)); break;
+    case logfmt::EntryKind::level:
+      adopt_level(decode_fields<FeatureLevel>(body).value_or(kFeatureLevelFirst),
+                  header_of(record).timestamp_ms);
+      break;
+    case logfmt::EntryKind::catalog_fence:
+      parts_.catalog.adopt_fence(decode_fields<Fence>(body).value_or(Fence(0)));
+      break;
     case logfmt::EntryKind::partition_config: set_rolling(partition, body); break;
     case logfmt::EntryKind::sequence: parts_.derived_state.remember_sequence(record); break;
     case logfmt::EntryKind::mirror_mark: parts_.derived_state.remember_mark(record); break;
     case logfmt::EntryKind::producer_ids: {
-      const auto block = decode_producer_ids(body);
+      const auto block = decode_fields<ProducerIdBlock>(body);
       ESC_ASSERT_MSG(block.has_value(), "a committed producer_ids entry cannot be decoded");
       parts_.derived_state.producers().commit(record.index, *block);
       break;
@@ -119,11 +124,10 @@ void Applier::commit_batch(std::uint64_t serial) {
 }
 
 void Applier::commit_branch(const EntryRecord& record) {
-  ByteReader reader(ByteView(record.body, record.body_bytes));
-  const auto entry = read_fields<BranchEntry>(reader);
-  ESC_ASSERT_MSG(reader.at_end(), "a committed transaction branch entry cannot be decoded");
-  parts_.derived_state.branches().remember(record.index, header_of(record).timestamp_ms, entry);
-  parts_.participant.committed(entry);
+  const auto entry = decode_fields<BranchEntry>(ByteView(record.body, record.body_bytes));
+  ESC_ASSERT_MSG(entry.has_value(), "a committed transaction branch entry cannot be decoded");
+  parts_.derived_state.branches().remember(record.index, header_of(record).timestamp_ms, *entry);
+  parts_.participant.committed(*entry);
 }
 
 // Adds a batch to its partition at commit, when the partition is known to exist. The leader does this at
@@ -196,7 +200,7 @@ void Applier::delete_partition(PartitionId id, std::optional<Index> at) {
 
 void Applier::move_log_start(PartitionId id, ByteView body) {
   Partition* const partition = parts_.partitions.find(id);
-  const auto start = decode_log_start(body);
+  const auto start = decode_fields<Offset>(body);
   if (partition == nullptr || !start) return;
   parts_.expiry.log_start_committed(id);
   // If all records are deleted, every member rolls at this offset, so the last segment can be removed too.

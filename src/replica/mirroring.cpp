@@ -80,7 +80,7 @@ std::expected<Index, Errc> Mirroring::append_copy(Partition& partition, const Co
 Errc Mirroring::set_mark(Partition& partition, const MirrorMark& mark) {
   if (mark == partition.mirror_mark(group_.log.term())) return Errc::ok;
   const auto index =
-      proposals_.append_command(logfmt::EntryKind::mirror_mark, partition.id(), encode_mark(mark));
+      proposals_.append_command(logfmt::EntryKind::mirror_mark, partition.id(), encode_fields(mark));
   if (!index) return index.error();
   last_ = *index;
   partition.set_proposed_mark({group_.log.term(), mark});

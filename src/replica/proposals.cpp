@@ -193,7 +193,7 @@ std::expected<Index, Errc> Proposals::append_command(logfmt::EntryKind kind, Par
 }
 
 std::expected<Index, Errc> Proposals::set_log_start(PartitionId id, Offset start) {
-  return append_command(logfmt::EntryKind::log_start, id, encode_log_start(start));
+  return append_command(logfmt::EntryKind::log_start, id, encode_fields(start));
 }
 
 std::expected<std::int64_t, Errc> Proposals::take_producer_id() {
@@ -202,8 +202,7 @@ std::expected<std::int64_t, Errc> Proposals::take_producer_id() {
   if (const auto id = producers.take_id()) return *id;
   const auto block = producers.block_to_ask_for();
   if (!block) return std::unexpected(block.error());
-  const auto entry =
-      append_command(logfmt::EntryKind::producer_ids, PartitionId(0), encode_producer_ids(*block));
+  const auto entry = append_command(logfmt::EntryKind::producer_ids, PartitionId(0), encode_fields(*block));
   if (!entry) return std::unexpected(entry.error());
   producers.block_asked(*entry);
   return std::unexpected(Errc::busy);
@@ -214,14 +213,15 @@ std::expected<Index, Errc> Proposals::skip_foreign_producer_ids() {
   constexpr std::uint64_t kRandomIdsEnd = std::uint64_t{1} << (txn::kProducerCountBits - 1);
   if (group_.derived_state.producers().ids_given() >= kForeignIdsEnd) return group_.commit;
   const std::uint64_t first = kForeignIdsEnd + group_.context.env.prng.below(kRandomIdsEnd - kForeignIdsEnd);
-  return append_command(logfmt::EntryKind::producer_ids, PartitionId(0), encode_producer_ids({first, 0}));
+  return append_command(logfmt::EntryKind::producer_ids, PartitionId(0),
+                        encode_fields(ProducerIdBlock{first, 0}));
 }
 
 void Proposals::raise_level(FeatureLevel level) {
   const RaftGroupContext& context = group_.context;
   ESC_ASSERT(level <= context.options.level_max);
   if (level <= std::max(context.level, level_proposed_) || context.failed || context.shutting_down) return;
-  if (group_.log.append(logfmt::EntryKind::level, PartitionId(0), encode_level(level)))
+  if (group_.log.append(logfmt::EntryKind::level, PartitionId(0), encode_fields(level)))
     level_proposed_ = level;
 }
 
@@ -229,7 +229,7 @@ bool Proposals::propose_catalog_fence() {
   if (fence_proposed_at_ > group_.commit || group_.context.level < kLevelOfFences) return false;
   const std::optional<Fence> fence = group_.catalog.next_fence(group_.log.core().configuration());
   if (!fence) return false;
-  const auto index = append_command(logfmt::EntryKind::catalog_fence, PartitionId(0), encode_fence(*fence));
+  const auto index = append_command(logfmt::EntryKind::catalog_fence, PartitionId(0), encode_fields(*fence));
   if (index) fence_proposed_at_ = *index;
   return index.has_value();
 }

@@ -211,7 +211,7 @@ std::expected<Index, Errc> RaftGroup::delete_partition(PartitionId id) {
 }
 
 std::expected<Index, Errc> RaftGroup::propose_rolling(PartitionId id, const store::RollRules& rules) {
-  return append_command(logfmt::EntryKind::partition_config, id, encode_rolling(rules));
+  return append_command(logfmt::EntryKind::partition_config, id, encode_fields(rules));
 }
 
 std::expected<Index, Errc> RaftGroup::propose_log_start(PartitionId id, Offset start) {

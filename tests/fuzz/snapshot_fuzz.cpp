@@ -12,14 +12,10 @@ template <class Decode>
 void try_message(ByteView payload, Decode decode_message) {
   const auto message = decode_message(payload);
   if (!message) return;
-  std::vector<std::byte> once;
-  ByteWriter writer(once);
-  encode(*message, writer);
+  const std::vector<std::byte> once = encode(*message);
   const auto read = decode_message(once);
   if (!read) std::abort();
-  std::vector<std::byte> twice;
-  ByteWriter second(twice);
-  encode(*read, second);
+  const std::vector<std::byte> twice = encode(*read);
   if (once != twice || once.size() > payload.size()) std::abort();
 }
 
@@ -27,7 +23,7 @@ void try_message(ByteView payload, Decode decode_message) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const ByteView payload(reinterpret_cast<const std::byte*>(data), size);
-  try_message(payload, decode_state_request);
+  try_message(payload, decode_fields<SnapshotStateRequest>);
   try_message(payload, decode_state);
   try_message(payload, decode_records_request);
   try_message(payload, decode_records);

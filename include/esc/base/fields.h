@@ -8,13 +8,14 @@
 //   };
 //
 // Integers are little-endian. Enums and strong integers use their underlying type, a bool takes one byte, and
-// a double is stored as its bit pattern. Strings and lists have a u32 length prefix. Fixed byte arrays have
-// none.
+// a double is stored as its bit pattern. Strings, lists and views have a u32 length prefix. Fixed byte arrays
+// have none.
 #pragma once
 
 #include <algorithm>
 #include <bit>
 #include <cstdint>
+#include <optional>
 #include <type_traits>
 #include <utility>
 
@@ -48,7 +49,7 @@ void write_fields(ByteWriter& writer, const T& value) {
     writer.number(value.value());
   } else if constexpr (std::same_as<T, std::string>) {
     writer.text(value);
-  } else if constexpr (std::same_as<T, std::vector<std::byte>>) {
+  } else if constexpr (std::same_as<T, std::vector<std::byte>> || std::same_as<T, ByteView>) {
     writer.blob(value);
   } else if constexpr (detail::List<T>) {
     writer.number(static_cast<std::uint32_t>(value.size()));
@@ -78,7 +79,7 @@ template <class T>
     return T(reader.number<typename T::rep>());
   } else if constexpr (std::same_as<T, std::string>) {
     return reader.text();
-  } else if constexpr (std::same_as<T, std::vector<std::byte>>) {
+  } else if constexpr (std::same_as<T, std::vector<std::byte>> || std::same_as<T, ByteView>) {
     const ByteView blob = reader.blob();
     return T(blob.begin(), blob.end());
   } else {
@@ -96,6 +97,27 @@ template <class T>
     }
     return value;
   }
+}
+
+template <class... T>
+void read_into(ByteReader& reader, T&... fields) {
+  ((fields = read_fields<T>(reader)), ...);
+}
+
+template <class... T>
+[[nodiscard]] std::vector<std::byte> encode_fields(const T&... fields) {
+  std::vector<std::byte> bytes;
+  ByteWriter writer(bytes);
+  (write_fields(writer, fields), ...);
+  return bytes;
+}
+
+// Returns nullopt unless `bytes` holds exactly one T.
+template <class T>
+[[nodiscard]] std::optional<T> decode_fields(ByteView bytes) {
+  ByteReader reader(bytes);
+  T value = read_fields<T>(reader);
+  return reader.at_end() ? std::optional(std::move(value)) : std::nullopt;
 }
 
 }  // namespace esc

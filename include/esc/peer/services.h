@@ -1,17 +1,16 @@
 // The kinds of service messages, which brokers exchange through Rpc, outside the Raft log. The values
-// are part of the peer protocol (docs/formats/peer.md) and must not change.
+// are part of the peer protocol (docs/formats/peer.md) and must not change. Kinds 64 and 69 must stay unused,
+// because nodes of release 0.4.0 still handle them.
 #pragma once
 
 #include <cstdint>
 
 namespace esc::peer {
 
-inline constexpr std::uint16_t kServiceCreateTopics = 64;
 inline constexpr std::uint16_t kServiceProducerIdRequest = 65;
 inline constexpr std::uint16_t kServiceProducerId = 66;
 inline constexpr std::uint16_t kServiceAdmin = 67;
 inline constexpr std::uint16_t kServiceAdminDone = 68;
-inline constexpr std::uint16_t kServiceInSync = 69;
 inline constexpr std::uint16_t kServiceLevels = 70;
 inline constexpr std::uint16_t kServiceBalance = 71;
 inline constexpr std::uint16_t kServiceQuorumRequest = 72;

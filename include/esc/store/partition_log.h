@@ -52,6 +52,7 @@ struct RollRules {
   // of the active segment's first batch (KIP-33). The value -1 disables rolling by time.
   std::int64_t ms = -1;
   bool operator==(const RollRules&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.bytes, self.ms); }
 };
 
 // Bugs that the simulator can inject into this module.
@@ -199,6 +200,10 @@ struct PartitionState {
     WallMs appended_ms = -1;       // largest BatchRef::appended_ms, or -1 if unknown
     WallMs written_ms = -1;        // largest BatchRef::written_ms, or -1 if unknown
     bool operator==(const Segment&) const = default;
+    // Omits `written_ms`, which only feature level 5 stores.
+    static void describe(auto& fields, auto& self) {
+      fields(self.base_offset, self.bytes, self.generation, self.first_timestamp, self.appended_ms);
+    }
   };
   std::vector<Segment> segments;  // ascending; the last one is active
   Offset compacted_until{0};      // keys are unique below this offset

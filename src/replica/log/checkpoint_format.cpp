@@ -63,21 +63,12 @@ void encode_partition_value(const CheckpointPartition& partition, std::vector<st
 void encode_segment_value(const store::PartitionState::Segment& segment, FeatureLevel level,
                           std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  writer.number(segment.base_offset.value());
-  writer.number(segment.bytes);
-  writer.number(segment.generation);
-  writer.number(segment.first_timestamp);
-  writer.number(segment.appended_ms);
+  write_fields(writer, segment);
   if (level >= kLevelOfWriteTimes) writer.number(segment.written_ms);
 }
 
 store::PartitionState::Segment decode_segment_value(ByteReader& reader) {
-  store::PartitionState::Segment segment;
-  segment.base_offset = Offset(reader.number<std::int64_t>());
-  segment.bytes = reader.number<std::uint64_t>();
-  segment.generation = reader.number<std::uint32_t>();
-  segment.first_timestamp = reader.number<std::int64_t>();
-  segment.appended_ms = reader.number<std::int64_t>();
+  auto segment = read_fields<store::PartitionState::Segment>(reader);
   if (!reader.at_end()) segment.written_ms = reader.number<std::int64_t>();
   return segment;
 }
@@ -135,10 +126,9 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Fe
   const auto damaged = [&](const std::string& what) { return damaged_checkpoint(path, what); };
   if (bytes.size() < kPrefixBytes + 4)
     return damaged("it has only " + std::to_string(bytes.size()) + " bytes");
-  const ByteView checked = bytes.first(bytes.size() - 4);
-  if (load_le<std::uint32_t>(bytes.data() + checked.size()) != crc32c(checked))
-    return damaged("checksum mismatch");
-  ByteReader reader(checked);
+  const auto checked = without_checksum(bytes);
+  if (!checked) return damaged("checksum mismatch");
+  ByteReader reader(*checked);
   if (reader.number<std::uint64_t>() != kCheckpointMagic) return damaged("it is not a checkpoint file");
   const auto version = reader.number<std::uint32_t>();
   if (version < migration::kCheckpointVersionMin || version > kVersionOfOldLevel) {
@@ -146,9 +136,9 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Fe
                                        ", but this release (" ESC_VERSION
                                        ") reads versions 5 to 7; start the release that wrote it");
   }
-  if (reader.number<std::uint32_t>() != checked.size() - kPrefixBytes) return damaged("its length is wrong");
+  if (reader.number<std::uint32_t>() != checked->size() - kPrefixBytes) return damaged("its length is wrong");
   std::optional<std::vector<std::byte>> converted;
-  if (const ByteView body = checked.subspan(kPrefixBytes); migration::is_old_checkpoint(version, body)) {
+  if (const ByteView body = checked->subspan(kPrefixBytes); migration::is_old_checkpoint(version, body)) {
     converted = migration::convert_checkpoint(version, body);
     if (!converted) return damaged("its contents are truncated or have trailing bytes");
     reader = ByteReader(*converted);
@@ -158,23 +148,15 @@ Result<Checkpoint> decode_checkpoint(ByteView bytes, const std::string& path, Fe
   if (checkpoint.level > level_max)
     return fail(Errc::unsupported, rejection_of_level("checkpoint " + path, checkpoint.level, level_max));
   checkpoint.upgraded_ms = reader.number<std::int64_t>();
-  checkpoint.group = RaftGroupId(reader.number<std::uint32_t>());
-  checkpoint.through = Index(reader.number<std::uint64_t>());
-  checkpoint.through_term = Term(reader.number<std::uint64_t>());
+  read_into(reader, checkpoint.group, checkpoint.through, checkpoint.through_term);
   const auto configuration = decode_configuration(reader);
   if (!configuration) return damaged("its member list is invalid");
   checkpoint.configuration = *configuration;
-  checkpoint.installed = reader.number<std::uint8_t>() != 0;
-  checkpoint.partition_max = PartitionId(reader.number<std::uint32_t>());
-  checkpoint.producer_ids = reader.number<std::uint64_t>();
+  read_into(reader, checkpoint.installed, checkpoint.partition_max, checkpoint.producer_ids);
   if (checkpoint.level >= kLevelOfFences) checkpoint.catalog_fence = Fence(reader.number<std::uint64_t>());
   if (checkpoint.level >= kLevelOfClockSteps) checkpoint.clock_steps_ms = reader.number<std::int64_t>();
-  checkpoint.state = read_fields<SavedState>(reader);
-  checkpoint.log_ms = reader.number<std::int64_t>();
-  if (!reader.at_end()) {
-    const ByteView branches = reader.blob();
-    checkpoint.branches.assign(branches.begin(), branches.end());
-  }
+  read_into(reader, checkpoint.state, checkpoint.log_ms);
+  if (!reader.at_end()) read_into(reader, checkpoint.branches);
   if (!reader.at_end()) {
     const Lineage& lineage = checkpoint.lineage = read_fields<Lineage>(reader);
     if (lineage.empty() || lineage.pending > PendingChild::full ||

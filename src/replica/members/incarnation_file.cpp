@@ -51,11 +51,9 @@ Result<IncarnationFile> decode_incarnation_file(ByteView bytes, const std::strin
                     "). The file identifies the cluster member that owns this directory; restore it from a "
                     "backup, or resynchronize this replica from its peers");
   };
-  if (bytes.size() < 4) return damaged("it is too short");
-  const ByteView checked = bytes.first(bytes.size() - 4);
-  if (load_le<std::uint32_t>(bytes.data() + checked.size()) != crc32c(checked))
-    return damaged("checksum mismatch");
-  ByteReader reader(checked);
+  const auto checked = without_checksum(bytes);
+  if (!checked) return damaged("checksum mismatch");
+  ByteReader reader(*checked);
   if (reader.number<std::uint64_t>() != kIncarnationMagic) return damaged("wrong magic number");
   const auto version = reader.number<std::uint32_t>();
   if (version < kIncarnationVersion || version > kVersionOfMoves) {

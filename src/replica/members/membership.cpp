@@ -8,6 +8,7 @@
 #include "../raft_group_state.h"
 #include "../snapshot/snapshot_messages.h"
 #include "esc/base/byte_codec.h"
+#include "esc/base/fields.h"
 #include "peers.h"
 
 namespace esc::replica {
@@ -86,9 +87,8 @@ void encode(const MemberStatus& status, std::vector<std::byte>& out) {
   ByteWriter writer(out);
   writer.number(static_cast<std::uint8_t>(status.state));
   encode_configuration(status.members, writer);
-  writer.number(static_cast<std::uint32_t>(status.starts.size()));
-  for (const Start start : status.starts) put_start(writer, start);
-  put_start(writer, status.remembered);
+  write_fields(writer, status.starts);
+  write_fields(writer, status.remembered);
 }
 
 std::optional<MemberStatus> decode_member_status(ByteView bytes) {
@@ -97,10 +97,8 @@ std::optional<MemberStatus> decode_member_status(ByteView bytes) {
   const auto members = decode_configuration(reader);
   if (!members || state > static_cast<std::uint8_t>(MemberStatus::State::lost)) return std::nullopt;
   MemberStatus status{.state = static_cast<MemberStatus::State>(state), .members = *members};
-  status.starts.resize(std::min<std::size_t>(reader.count(sizeof(Start)), kStartsMax));
-  for (Start& start : status.starts) start = get_start(reader);
-  status.remembered = get_start(reader);
-  return reader.at_end() ? std::optional(status) : std::nullopt;
+  read_into(reader, status.starts, status.remembered);
+  return reader.at_end() && status.starts.size() <= kStartsMax ? std::optional(status) : std::nullopt;
 }
 
 Membership::Membership(RaftGroupState& group, const std::unique_ptr<Peers>& peers)

@@ -5,6 +5,7 @@
 
 #include "../raft_group_context.h"
 #include "esc/base/crc32c.h"
+#include "esc/base/fields.h"
 
 namespace esc::replica {
 namespace {
@@ -13,8 +14,6 @@ constexpr std::string_view kStartsFile = "starts";
 constexpr std::uint64_t kStartsMagic = 0x3154525443534545;  // "EESCTRT1"
 constexpr std::uint32_t kStartsVersion = 1;
 constexpr std::uint64_t kFileBytesMax = 64 * kKiB;
-constexpr std::size_t kStartBytes = 16;
-constexpr std::size_t kOtherBytes = 28;
 constexpr Nanos kSaveAgainAfter = kSecond;
 // A pause of this length may indicate that a VM snapshot was taken.
 constexpr Nanos kStoodStill = 200 * kMillisecond;
@@ -30,29 +29,13 @@ bool lacks(const std::vector<Start>& starts, Start remembered) {
 
 }  // namespace
 
-void put_start(ByteWriter& writer, Start start) {
-  writer.number(start.number);
-  writer.number(start.id);
-}
-
-Start get_start(ByteReader& reader) {
-  const auto number = reader.number<std::uint64_t>();
-  return {number, reader.number<std::uint64_t>()};
-}
-
 void encode_starts(const StartsFile& file, std::vector<std::byte>& out) {
   const std::size_t begin = out.size();
   ByteWriter writer(out);
   writer.number(kStartsMagic);
   writer.number(kStartsVersion);
-  writer.number(static_cast<std::uint32_t>(file.own.size()));
-  for (const Start start : file.own) put_start(writer, start);
-  writer.number(static_cast<std::uint32_t>(file.others.size()));
-  for (const StartsFile::Other& other : file.others) {
-    writer.number(other.node.value());
-    writer.number(other.incarnation.value());
-    put_start(writer, other.newest);
-  }
+  write_fields(writer, file.own);
+  write_fields(writer, file.others);
   writer.number(crc32c(ByteView(out).subspan(begin)));
 }
 
@@ -63,25 +46,16 @@ Result<StartsFile> decode_starts(ByteView bytes, const std::string& path) {
                     "). The file records node starts in order to detect outdated data; restore it from a "
                     "backup, or resynchronize this replica from its peers");
   };
-  if (bytes.size() < 4) return damaged("it is too short");
-  const ByteView checked = bytes.first(bytes.size() - 4);
-  if (load_le<std::uint32_t>(bytes.data() + checked.size()) != crc32c(checked))
-    return damaged("checksum mismatch");
-  ByteReader reader(checked);
+  const auto checked = without_checksum(bytes);
+  if (!checked) return damaged("checksum mismatch");
+  ByteReader reader(*checked);
   if (reader.number<std::uint64_t>() != kStartsMagic) return damaged("wrong magic number");
   if (const auto version = reader.number<std::uint32_t>(); version != kStartsVersion) {
     return fail(Errc::unsupported, path + " has format version " + std::to_string(version) +
                                        ", but this build reads version 1; use the build that wrote it");
   }
   StartsFile file;
-  file.own.resize(reader.count(kStartBytes));
-  for (Start& start : file.own) start = get_start(reader);
-  file.others.resize(reader.count(kOtherBytes));
-  for (StartsFile::Other& other : file.others) {
-    other.node = NodeId(reader.number<std::uint32_t>());
-    other.incarnation = raft::Incarnation(reader.number<std::uint64_t>());
-    other.newest = get_start(reader);
-  }
+  read_into(reader, file.own, file.others);
   if (!reader.at_end()) return damaged("its contents are invalid");
   return file;
 }

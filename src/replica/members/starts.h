@@ -33,10 +33,8 @@ struct Start {
   std::uint64_t number = 0;  // 0 if no start is known
   std::uint64_t id = 0;
   bool operator==(const Start&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.number, self.id); }
 };
-
-void put_start(ByteWriter& writer, Start start);
-[[nodiscard]] Start get_start(ByteReader& reader);
 
 struct StartsFile {
   std::vector<Start> own;  // this replica's newest starts, ascending
@@ -45,6 +43,7 @@ struct StartsFile {
     raft::Incarnation incarnation;
     Start newest;
     bool operator==(const Other&) const = default;
+    static void describe(auto& fields, auto& self) { fields(self.node, self.incarnation, self.newest); }
   };
   std::vector<Other> others;
 };

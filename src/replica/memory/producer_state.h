@@ -29,6 +29,10 @@ struct SequencedBatch {
   WallMs time = 0;  // timestamp of the Raft log entry
   Index index;
   bool operator==(const SequencedBatch&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.first_sequence, self.last_sequence, self.base_offset, self.last_offset, self.time,
+           self.index);
+  }
 };
 
 struct ProducerKey {

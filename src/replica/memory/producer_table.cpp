@@ -5,6 +5,7 @@
 
 #include "../log/state_format.h"
 #include "esc/base/byte_codec.h"
+#include "esc/base/fields.h"
 #include "esc/base/log_time.h"
 #include "esc/logfmt/entry.h"
 #include "esc/wire/record_batch.h"
@@ -18,30 +19,15 @@ constexpr std::uint32_t kMarkedPerCall = 4 * kPendingProducersMax;
 constexpr std::size_t kBatchBytes = 4 + 4 + 8 + 8 + 8 + 8;
 constexpr std::size_t kProducerBytesMin = 8 + 2 + 1 + kBatchBytes;
 
-void encode(const SequencedBatch& batch, ByteWriter& writer) {
-  writer.number(batch.first_sequence);
-  writer.number(batch.last_sequence);
-  writer.number(batch.base_offset.value());
-  writer.number(batch.last_offset.value());
-  writer.number(batch.time);
-  writer.number(batch.index.value());
-}
-
 void encode(const ProducerKey& key, const ProducerState& state, ByteWriter& writer) {
   writer.number(key.producer);
   writer.number(state.epoch);
   writer.number(static_cast<std::uint8_t>(state.batches.size()));
-  for (const SequencedBatch& batch : state.batches) encode(batch, writer);
+  for (const SequencedBatch& batch : state.batches) write_fields(writer, batch);
 }
 
 std::optional<SequencedBatch> decode_batch(ByteReader& reader) {
-  SequencedBatch batch;
-  batch.first_sequence = reader.number<std::int32_t>();
-  batch.last_sequence = reader.number<std::int32_t>();
-  batch.base_offset = Offset(reader.number<std::int64_t>());
-  batch.last_offset = Offset(reader.number<std::int64_t>());
-  batch.time = reader.number<WallMs>();
-  batch.index = Index(reader.number<std::uint64_t>());
+  const auto batch = read_fields<SequencedBatch>(reader);
   const bool valid = batch.first_sequence >= 0 && batch.last_sequence >= 0 &&
                      batch.base_offset >= Offset(0) && batch.time >= 0 && batch.index > Index(0);
   if (reader.failed() || !valid) return std::nullopt;

@@ -65,9 +65,7 @@ std::uint32_t SnapshotFetch::request(std::uint16_t kind, const Request& message)
   const Nanos now = group_.context.now;
   if (!throttle_.admit(now)) return 0;
   throttle_.delay_until(now + kTryAgainAfter);  // in case there is no link to a leader
-  std::vector<std::byte> payload;
-  ByteWriter writer(payload);
-  encode(message, writer);
+  const std::vector<std::byte> payload = encode(message);
   if (!neighbours_.peers->queue_service(group_.log.core().leader(), {kind, tag_ + 1}, payload)) return 1;
   ++tag_;
   waiting_ = true;

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "esc/base/byte_codec.h"
+#include "esc/base/fields.h"
 #include "esc/base/ids.h"
 #include "esc/base/result.h"
 #include "esc/replica/copy_claim.h"
@@ -36,12 +36,14 @@ inline constexpr std::uint64_t kLeaderLeaves = 1;  // the leader is being decomm
 // checkpoint file and its state file. A request for offset 0 makes the leader load its newest checkpoint.
 struct SnapshotStateRequest {
   std::uint64_t offset = 0;
+  static void describe(auto& fields, auto& self) { fields(self.offset); }
 };
 
 struct SnapshotState {
   std::uint64_t total_bytes = 0;  // 0 if there is no checkpoint yet; retry later
   std::uint64_t offset = 0;
   ByteView part;
+  static void describe(auto& fields, auto& self) { fields(self.total_bytes, self.offset, self.part); }
 };
 
 // Requests whole batches starting at `offset`. A batch that is too large for one message is sent in parts. To
@@ -70,6 +72,7 @@ struct SnapshotIdsRequest {
   std::uint64_t generation = 0;
   std::uint32_t position = 0;
   bool operator==(const SnapshotIdsRequest&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.partition, self.generation, self.position); }
 };
 
 inline constexpr std::size_t kSnapshotIdsMax = 20'000;  // entries per response
@@ -93,15 +96,13 @@ struct CopyLimits {
   static void describe(auto& fields, auto& self) { fields(self.priority, self.bytes_per_second); }
 };
 
-void encode(const CopyLimits& message, ByteWriter& writer);
-void encode(const SnapshotStateRequest& message, ByteWriter& writer);
-void encode(const SnapshotState& message, ByteWriter& writer);
-void encode(const SnapshotRecordsRequest& message, ByteWriter& writer);
-void encode(const SnapshotRecords& message, ByteWriter& writer);
-void encode(const SnapshotIdsRequest& message, ByteWriter& writer);
-void encode(const SnapshotIds& message, ByteWriter& writer);
+[[nodiscard]] std::vector<std::byte> encode(const SnapshotRecordsRequest& message);
+[[nodiscard]] std::vector<std::byte> encode(const SnapshotRecords& message);
+[[nodiscard]] std::vector<std::byte> encode(const SnapshotIds& message);
+[[nodiscard]] std::vector<std::byte> encode(const auto& message) {
+  return encode_fields(message);
+}
 [[nodiscard]] std::optional<CopyLimits> decode_copy_limits(ByteView bytes);
-[[nodiscard]] std::optional<SnapshotStateRequest> decode_state_request(ByteView bytes);
 [[nodiscard]] std::optional<SnapshotState> decode_state(ByteView bytes);
 [[nodiscard]] std::optional<SnapshotRecordsRequest> decode_records_request(ByteView bytes);
 [[nodiscard]] std::optional<SnapshotRecords> decode_records(ByteView bytes);

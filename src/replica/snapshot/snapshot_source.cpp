@@ -31,10 +31,7 @@ SnapshotSource::SnapshotSource(RaftGroupState& group, Checkpointer& checkpointer
 
 // The fetcher repeats its request if the response is dropped.
 void SnapshotSource::send(NodeId to, peer::Service service, const auto& message) {
-  encoded_.clear();
-  ByteWriter writer(encoded_);
-  encode(message, writer);
-  static_cast<void>(peers_->queue_service(to, service, encoded_));
+  static_cast<void>(peers_->queue_service(to, service, encode(message)));
 }
 
 void SnapshotSource::on_limits_request(NodeId from) {
@@ -140,7 +137,7 @@ Index SnapshotSource::holds() const {
 }
 
 void SnapshotSource::on_state_request(NodeId from, std::uint64_t tag, ByteView payload) {
-  const auto request = decode_state_request(payload);
+  const auto request = decode_fields<SnapshotStateRequest>(payload);
   if (!request || !admit(from, tag, request->offset == 0)) return;
   state_offset_ = request->offset;
   if (state_offset_ == 0) return load_checkpoint();

@@ -80,7 +80,6 @@ class SnapshotSource {
   Phase phase_ = Phase::idle;
   NodeId to_;
   std::uint64_t tag_ = 0;
-  std::vector<std::byte> encoded_;  // reused for each response
 
   std::string path_;
   io::DiskOp op_;

@@ -133,7 +133,6 @@ class Model {
   [[nodiscard]] bool failed() const { return !failure_.empty(); }
   [[nodiscard]] const std::string& failure() const { return failure_; }
   [[nodiscard]] std::uint64_t acknowledgements() const { return acknowledgements_; }
-  [[nodiscard]] std::uint64_t committed_records() const { return places_.size(); }
   // Returns the offset of the first committed record at or after `time`, or -1 if there is none. All records
   // of a batch have the same timestamp.
   [[nodiscard]] std::int64_t first_at(std::int32_t partition, WallMs time) const;

@@ -29,7 +29,6 @@ class CompactedProducer final : public Sender {
   Nanos work(Nanos now) override;
   void create();
   void put();
-  [[nodiscard]] std::string choose_key();
   void check(const Host& host) const;
 
   bool created_ = false;
