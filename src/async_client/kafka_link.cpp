@@ -4,6 +4,7 @@
 
 #include "esc/async_client/token_fetcher.h"
 #include "esc/auth/node_access.h"
+#include "esc/base/host_port.h"
 #include "esc/base/text.h"
 #include "esc/client/sasl_client.h"
 #include "esc/wire/api/sasl_authenticate.h"
@@ -119,9 +120,7 @@ Task<Status> KafkaLink::open_with(const client::Access& access, TokenFetcher& to
 }
 
 Task<Status> KafkaLink::start_tls_with(const client::Access& access, Nanos time_limit) {
-  const Result<ops::TcpAddress> target = ops::parse_tcp_address(address_);
-  if (!target) co_return std::unexpected(target.error());
-  auto session = client::TlsClientSession::open(access, target->host);
+  auto session = client::TlsClientSession::open(access, host_of(address_));
   if (!session) {
     co_return fail(Errc::invalid_argument, address_ + ": cannot start TLS: " + session.error() +
                                                ". Check ssl.truststore.location or ssl.ca.location");

@@ -84,17 +84,6 @@ std::string number_text(std::string_view object_id) {
   return goes_on ? std::string() : text;
 }
 
-std::string hexadecimal(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text = "#";
-  for (const char each : bytes) {
-    const auto byte = static_cast<unsigned char>(each);
-    text += kDigits[byte >> 4];
-    text += kDigits[byte & 15];
-  }
-  return text;
-}
-
 std::string with_escapes(std::string_view value) {
   constexpr std::string_view kSpecial = ",=+<>#;\"\\";
   constexpr std::string_view kBlanks = " \r";
@@ -122,10 +111,10 @@ std::string attribute_text(std::string_view attribute) {
   const std::string number = number_text(id->content);
   if (number.empty()) return {};
   const auto known = std::ranges::find(kNames, std::string_view(number), &AttributeName::id);
-  if (known == kNames.end()) return number + '=' + hexadecimal(value->whole);
+  if (known == kNames.end()) return number + "=#" + in_hex(value->whole);
   const bool is_string = std::ranges::find(kStrings, value->type) != kStrings.end();
   return std::string(known->name) + '=' +
-         (is_string ? with_escapes(value->content) : hexadecimal(value->whole));
+         (is_string ? with_escapes(value->content) : '#' + in_hex(value->whole));
 }
 
 // Returns a relative distinguished name such as "CN=ann+UID=7", or an empty string if it is malformed.

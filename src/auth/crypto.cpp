@@ -57,22 +57,9 @@ bool same_secret(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
-std::string to_base64(std::string_view bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4, '\0');
-  EVP_EncodeBlock(octets_of(text), octets(bytes), static_cast<int>(bytes.size()));
-  return text;
-}
-
 std::optional<std::string> from_base64(std::string_view text) {
-  if (text.empty()) return "";
-  if (text.size() % 4 != 0) return std::nullopt;
-  std::string bytes(text.size() / 4 * 3, '\0');
-  const int size = EVP_DecodeBlock(octets_of(bytes), octets(text), static_cast<int>(text.size()));
-  if (size != static_cast<int>(bytes.size())) return std::nullopt;
-  const std::size_t padding = text.ends_with("==") ? 2U : text.ends_with('=') ? 1U : 0U;
-  bytes.resize(bytes.size() - padding);
-  // Re-encode, because OpenSSL accepts padding in the middle and nonzero trailing bits.
-  if (to_base64(bytes) != text) return std::nullopt;
+  auto bytes = esc::from_base64(text);
+  if (bytes && to_base64(*bytes) != text) return std::nullopt;
   return bytes;
 }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "esc/auth/credential.h"
+#include "esc/base/base64.h"
 
 namespace esc::auth {
 
@@ -20,8 +21,6 @@ namespace esc::auth {
   return hmac(hash, salted, "Client Key");
 }
 
-// Encodes base64 with padding and without line breaks (RFC 4648, section 4).
-[[nodiscard]] std::string to_base64(std::string_view bytes);
 // Returns nullopt unless the text is exactly what to_base64() would produce.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 // Decodes unpadded base64url (RFC 4648, section 5), which tokens use, with the same strictness.

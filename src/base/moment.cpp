@@ -1,8 +1,11 @@
 #include "esc/base/moment.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <cstring>
 #include <ctime>
 
 #include "esc/base/quantity.h"
@@ -12,75 +15,35 @@ namespace esc {
 
 namespace {
 
-// Removes and returns a number of exactly `digits` digits from the start of `text`.
-std::optional<int> take_number(std::string_view& text, std::size_t digits) {
-  const std::string_view number = text.substr(0, digits);
-  const auto value = parse_integer(number);
-  if (number.size() != digits || !value || *value < 0) return std::nullopt;
-  text.remove_prefix(digits);
-  return static_cast<int>(*value);
-}
-
-bool take(std::string_view& text, std::string_view any_of) {
-  if (text.empty() || any_of.find(text.front()) == std::string_view::npos) return false;
-  text.remove_prefix(1);
-  return true;
-}
-
-// Removes the digits of a fraction of a second, and returns it in milliseconds.
-std::optional<int> take_fraction(std::string_view& text) {
-  std::optional<int> milliseconds;
-  int weight = 100;
-  while (const auto digit = take_number(text, 1)) {
-    milliseconds = milliseconds.value_or(0) + *digit * weight;
-    weight /= 10;
-  }
-  return milliseconds;
-}
-
-// Parses "Z", "+02", "+0200" or "-03:30" into minutes east of UTC.
-std::optional<int> parse_utc_offset(std::string_view text) {
-  if (text == "Z" || text == "z") return 0;
-  const int sign = text.starts_with('-') ? -1 : 1;
-  if (!take(text, "+-")) return std::nullopt;
-  const auto hours = take_number(text, 2);
-  const auto minutes = take(text, ":") || !text.empty() ? take_number(text, 2) : 0;
-  if (!hours || !minutes || !text.empty() || *hours > 23 || *minutes > 59) return std::nullopt;
-  return sign * (*hours * 60 + *minutes);
-}
-
-std::optional<std::int64_t> parse_date(std::string_view text) {
+std::optional<std::int64_t> parse_date(const std::string& text) {
   std::tm date{};
-  const auto year = take_number(text, 4);
-  if (!year || !take(text, "-")) return std::nullopt;
-  const auto month = take_number(text, 2);
-  if (!month || !take(text, "-")) return std::nullopt;
-  const auto day = take_number(text, 2);
-  if (!day) return std::nullopt;
-  if (text.starts_with('+') || text.starts_with('-')) return std::nullopt;  // an offset needs a time
-  std::optional<int> fraction = 0;
-  if (take(text, "T ")) {
-    const auto hour = take_number(text, 2);
-    const auto minute = hour && take(text, ":") ? take_number(text, 2) : std::nullopt;
-    if (!minute) return std::nullopt;
-    const bool has_second = take(text, ":");
-    const auto second = has_second ? take_number(text, 2) : 0;
-    if (has_second && take(text, ".,")) fraction = take_fraction(text);
-    if (!second || *hour > 23 || *minute > 59 || *second > 60) return std::nullopt;
-    date.tm_hour = *hour;
-    date.tm_min = *minute;
-    date.tm_sec = *second;
+  const char* rest = text.c_str();
+  // The width excludes fields with fewer digits, which strptime() would accept.
+  const auto take = [&](const char* format, std::ptrdiff_t width) {
+    const char* const end = ::strptime(rest, format, &date);
+    if (end == nullptr || end - rest != width) return false;
+    rest = end;
+    return true;
+  };
+  if (!take("%F", 10) || *rest == '+' || *rest == '-') return std::nullopt;  // an offset needs a time
+  std::string fraction;
+  if (*rest == 'T' || *rest == ' ') {
+    ++rest;
+    if (!take("%R", 5)) return std::nullopt;
+    if (take(":%S", 3) && (*rest == '.' || *rest == ',')) {
+      fraction.assign(rest + 1, std::strspn(rest + 1, "0123456789"));
+      if (!fraction.empty()) rest += 1 + fraction.size();
+    }
   }
-  const bool universal = !text.empty();
-  const auto offset = universal ? parse_utc_offset(text) : 0;
-  if (!fraction || !offset || *month < 1 || *month > 12 || *day < 1 || *day > 31) return std::nullopt;
-  date.tm_year = *year - 1900;
-  date.tm_mon = *month - 1;
-  date.tm_mday = *day;
+  const std::string_view zone = std::string_view(text).substr(static_cast<std::size_t>(rest - text.c_str()));
+  if (!zone.empty() && zone != "z" && !take("%z", std::ssize(zone))) return std::nullopt;
+  const std::tm given = date;
   date.tm_isdst = -1;
-  const std::time_t seconds = universal ? ::timegm(&date) : std::mktime(&date);
-  if (date.tm_mday != *day) return std::nullopt;  // a nonexistent date, such as February 30
-  return std::int64_t{seconds} * 1000 + *fraction - std::int64_t{*offset} * 60'000;
+  const std::int64_t seconds = zone.empty() ? std::mktime(&date) : ::timegm(&date) - given.tm_gmtoff;
+  // The conversion changes the day of a nonexistent date, such as February 30.
+  if (date.tm_mday != given.tm_mday || std::abs(given.tm_gmtoff) >= 24 * 3600) return std::nullopt;
+  fraction.resize(3, '0');
+  return seconds * 1000 + std::stoi(fraction);
 }
 
 // "64M" and "10G" are powers of two, as in systemd; "5m" is minutes, "2w" weeks.
@@ -128,7 +91,7 @@ std::optional<std::int64_t> parse_amount(std::string_view text) {
 }
 
 std::optional<std::int64_t> parse_moment(std::string_view text, std::int64_t now_ms) {
-  if (const auto date = parse_date(text)) return date;
+  if (const auto date = parse_date(std::string(text))) return date;
   const bool has_unit = !text.empty() && (text.back() < '0' || text.back() > '9');
   const auto before = has_unit ? parse_short_duration(text) : std::nullopt;
   if (!before) return std::nullopt;
@@ -144,6 +107,15 @@ std::string plain_setting(std::string_view key, std::string_view value) {
   const auto microseconds = value.ends_with("ms") ? parse_milliseconds(value.substr(0, value.size() - 2))
                                                   : parse_duration(value, kMicrosecond);
   return microseconds ? format_milliseconds(*microseconds) : std::string(value);
+}
+
+std::string utc_text(std::int64_t time_ms) {
+  const std::int64_t fraction = (time_ms % 1000 + 1000) % 1000;
+  const std::time_t seconds = (time_ms - fraction) / 1000;
+  std::tm utc{};
+  ::gmtime_r(&seconds, &utc);
+  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", utc.tm_year + 1900, utc.tm_mon + 1,
+                     utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec, fraction);
 }
 
 std::string duration_text(std::int64_t milliseconds) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "esc/base/saved_text.h"
 #include "esc/base/units.h"
 
 namespace esc {
@@ -32,13 +33,6 @@ constexpr std::array kDurations = {
     Unit{"d", 86'400 * kSecond}, Unit{"h", 3'600 * kSecond}, Unit{"min", 60 * kSecond},
     Unit{"s", kSecond},          Unit{"ms", kMillisecond},   Unit{"us", kMicrosecond},
 };
-
-bool equal_ignoring_case(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, [](char x, char y) {
-    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
-    return lower(x) == lower(y);
-  });
-}
 
 // Splits "64 MiB" into 64 and "MiB"; digits may be grouped as in TOML ("1_000").
 std::optional<std::pair<std::int64_t, std::string_view>> split_number(std::string_view text) {
@@ -95,7 +89,7 @@ std::optional<std::int64_t> parse_size(std::string_view text) {
   if (!parts) return std::nullopt;
   if (parts->second.empty()) return parts->first;
   for (const Unit& unit : kSizes) {
-    if (equal_ignoring_case(unit.name, parts->second)) return multiply(parts->first, unit.factor);
+    if (equals_ignoring_case(unit.name, parts->second)) return multiply(parts->first, unit.factor);
   }
   return std::nullopt;
 }
@@ -105,7 +99,7 @@ std::optional<std::int64_t> parse_duration(std::string_view text, std::int64_t u
   if (!parts) return std::nullopt;
   if (parts->second.empty()) return parts->first;
   for (const Unit& unit : kDurations) {
-    if (!equal_ignoring_case(unit.name, parts->second)) continue;
+    if (!equals_ignoring_case(unit.name, parts->second)) continue;
     if (unit.factor % unit_ns == 0) return multiply(parts->first, unit.factor / unit_ns);
     const std::int64_t divisor = unit_ns / unit.factor;
     if (parts->first % divisor != 0) return std::nullopt;

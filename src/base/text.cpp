@@ -1,6 +1,10 @@
 #include "esc/base/text.h"
 
 #include <algorithm>
+#include <boost/algorithm/hex.hpp>
+#include <boost/locale/utf.hpp>
+#include <charconv>
+#include <iterator>
 #include <optional>
 
 namespace esc {
@@ -15,20 +19,11 @@ struct Character {
 
 // The first character (RFC 3629: no overlong forms, no surrogates).
 Character first_character(std::string_view text) {
-  const auto byte = [&](std::size_t i) -> char32_t { return static_cast<unsigned char>(text[i]); };
-  const char32_t head = byte(0);
-  if (head < 0x80) return {1, head};
-  const std::size_t bytes = head >= 0xf0 ? 4 : head >= 0xe0 ? 3 : 2;
-  if (head < 0xc2 || head > 0xf4 || text.size() < bytes) return {};
-  char32_t code = head & (0x7fU >> bytes);
-  for (std::size_t i = 1; i < bytes; ++i) {
-    if ((byte(i) & 0xc0) != 0x80) return {};
-    code = code << 6 | (byte(i) & 0x3f);
-  }
-  constexpr std::array<char32_t, 5> kLowest = {0, 0, 0x80, 0x800, 0x10000};
-  const bool surrogate = code >= 0xd800 && code < 0xe000;
-  if (code < kLowest[bytes] || surrogate || code > 0x10ffff) return {};
-  return {bytes, code};
+  namespace utf = boost::locale::utf;
+  auto next = text.begin();
+  const utf::code_point code = utf::utf_traits<char>::decode(next, text.end());
+  if (code == utf::illegal || code == utf::incomplete) return {};
+  return {static_cast<std::size_t>(next - text.begin()), code};
 }
 
 // Returns whether the character can move the cursor, end the line or change the text direction.
@@ -37,20 +32,13 @@ bool is_control(char32_t code) {
          (code >= 0x2066 && code <= 0x2069);
 }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 // The byte that \xHH at the beginning of `text` stands for.
 std::optional<char> escaped_byte(std::string_view text) {
   if (text.size() < 4 || text[0] != '\\' || text[1] != 'x') return std::nullopt;
-  const int high = hex_digit(text[2]);
-  const int low = hex_digit(text[3]);
-  if (high < 0 || low < 0) return std::nullopt;
-  return static_cast<char>(high * 16 + low);
+  unsigned char byte = 0;
+  const char* const end = text.data() + 4;
+  if (std::from_chars(text.data() + 2, end, byte, 16).ptr != end) return std::nullopt;
+  return static_cast<char>(byte);
 }
 
 bool is_plain(TextPlace place, std::string_view text, const Character& character) {
@@ -188,11 +176,7 @@ bool is_text(std::string_view text) {
 std::string in_hex(std::string_view bytes) {
   std::string text;
   text.reserve(2 * bytes.size());
-  for (const char each : bytes) {
-    const auto byte = static_cast<unsigned char>(each);
-    text += kHex[byte >> 4];
-    text += kHex[byte & 15];
-  }
+  boost::algorithm::hex_lower(bytes, std::back_inserter(text));
   return text;
 }
 

@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "esc/base/host_port.h"
 #include "esc/client/tls_client_session.h"
 
 namespace esc::client {
@@ -113,21 +114,18 @@ std::expected<std::unique_ptr<Socket>, ClientError> Socket::open(const std::stri
                 std::strerror(-fd));
   };
   if (is_path(address)) return opened(connect_to_path(address, deadline));
-  const auto colon = address.rfind(':');
-  if (colon == std::string::npos || colon == 0 || colon + 1 == address.size() ||
-      address.find_first_not_of("0123456789", colon + 1) != std::string::npos)
-    return fail(ClientError::Kind::bad_address, Errc::invalid_argument, "");
-  std::string host = address.substr(0, colon);
-  if (host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
+  const auto target = split_host_port(address);
+  if (!target) return fail(ClientError::Kind::bad_address, Errc::invalid_argument, "");
+  const std::string port = std::to_string(target->port);
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  if (const int error = ::getaddrinfo(host.c_str(), address.c_str() + colon + 1, &hints, &found); error != 0)
+  if (const int error = ::getaddrinfo(target->host.c_str(), port.c_str(), &hints, &found); error != 0)
     return fail(ClientError::Kind::unknown_host, Errc::closed, ::gai_strerror(error));
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list(found, ::freeaddrinfo);
   auto socket = opened(connect_to_any(found, deadline));
   if (!socket || access == nullptr || !access->tls) return socket;
-  if (auto secured = (*socket)->start_tls(*access, host, deadline); !secured) {
+  if (auto secured = (*socket)->start_tls(*access, target->host, deadline); !secured) {
     secured.error().address = address;
     return std::unexpected(std::move(secured.error()));
   }

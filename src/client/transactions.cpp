@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "esc/base/saved_text.h"
+
 namespace esc::client {
 
 namespace {
@@ -13,10 +15,8 @@ constexpr std::size_t kDescribedIdBytesMax = 32 * 1024;
 }  // namespace
 
 std::optional<Isolation> isolation_named(std::string_view name) {
-  const auto small = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
-  const auto is = [&](std::string_view word) { return std::ranges::equal(name, word, {}, small); };
-  if (is("read_committed")) return Isolation::read_committed;
-  if (is("read_uncommitted")) return Isolation::read_uncommitted;
+  if (equals_ignoring_case(name, "read_committed")) return Isolation::read_committed;
+  if (equals_ignoring_case(name, "read_uncommitted")) return Isolation::read_uncommitted;
   return std::nullopt;
 }
 

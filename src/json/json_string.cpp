@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "esc/base/saved_text.h"
+
 namespace esc::json {
 
 namespace {
@@ -36,10 +38,7 @@ bool append_utf16(std::string& out, char32_t unit, char32_t next) {
   const bool pair = (unit & 0xfc00) == 0xd800 && (next & 0xfc00) == 0xdc00;
   char32_t code = (unit & 0xf800) == 0xd800 ? 0xfffd : unit;
   if (pair) code = 0x10000 + ((unit & 0x3ff) << 10) + (next & 0x3ff);
-  constexpr char32_t kLeadBits[] = {0, 0xc0, 0xe0, 0xf0};
-  const int more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  out += static_cast<char>(kLeadBits[more] | code >> (6 * more));
-  for (int i = more - 1; i >= 0; --i) out += static_cast<char>(0x80 | (code >> (6 * i) & 0x3f));
+  append_code_point(out, code);
   return pair;
 }
 

@@ -120,8 +120,9 @@ Result<std::string> Issuer::load_secret(const std::string& setting, const std::s
   if (path.empty()) return std::string();
   const Result<std::string> bytes = load(path);
   if (!bytes) return error_in(setting, bytes.error());
-  const std::string text = decode_saved_text(*bytes).value_or("");
-  std::string secret(strip_blanks(std::string_view(text).substr(0, text.find_first_of("\r\n"))));
+  const auto text = decode_saved_text(*bytes);
+  if (!text) return fail(Errc::invalid_argument, config_.key(setting) + ": " + path + ": " + text.error());
+  std::string secret(strip_blanks(std::string_view(*text).substr(0, text->find_first_of("\r\n"))));
   if (secret.empty())
     return fail(Errc::invalid_argument,
                 config_.key(setting) + ": the first line of " + path + " must contain the secret");

@@ -8,29 +8,16 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/ssl/error.hpp>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <utility>
 #include <vector>
 
 #include "client_stream.h"
+#include "esc/base/host_port.h"
 #include "esc/base/text.h"
 #include "esc/tls/link_keys.h"
 
 namespace esc::ops {
-
-Result<TcpAddress> parse_tcp_address(std::string_view address) {
-  const std::size_t colon = address.rfind(':');
-  std::string_view host = address.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  const std::string_view digits = colon == std::string_view::npos ? "" : address.substr(colon + 1);
-  const char* const end = digits.data() + digits.size();
-  std::uint16_t port = 0;
-  const auto [read_to, problem] = std::from_chars(digits.data(), end, port);
-  if (problem != std::errc() || read_to != end || host.empty() || shown(host) != host)
-    return fail(Errc::invalid_argument, shown(address) + " is not a valid address (HOST:PORT)");
-  return TcpAddress{.host = std::string(host), .port = port};
-}
 
 struct TcpClient::Impl : std::enable_shared_from_this<Impl> {
   using Tcp = boost::asio::ip::tcp;
@@ -81,10 +68,12 @@ TcpClient::~TcpClient() {
 }
 
 void TcpClient::connect(Nanos timeout, Done done) {
-  const Result<TcpAddress> target = parse_tcp_address(impl_->address);
+  const auto target = split_host_port(impl_->address);
   if (!target) {
+    auto failure =
+        fail(Errc::invalid_argument, shown(impl_->address) + " is not a valid address (HOST:PORT)");
     boost::asio::post(impl_->stream.get_executor(),
-                      [done = std::move(done), error = target.error()] { done(std::unexpected(error)); });
+                      [done = std::move(done), failure = std::move(failure)] { done(failure); });
     return;
   }
   StreamError is_name;

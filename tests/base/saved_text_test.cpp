@@ -14,15 +14,10 @@ std::string in_utf16(std::u16string_view text, bool big_endian) {
   return bytes;
 }
 
-TEST(SavedText, every_encoding_gives_the_same_utf8) {
+TEST(SavedText, a_byte_order_mark_is_skipped) {
   const std::string clean = "password=caf\u00e9 \u20ac \U0001F511\r\n";
-  const std::u16string wide = u"password=caf\u00e9 \u20ac \U0001F511\r\n";
   EXPECT_EQ(decode_saved_text(clean), clean);
   EXPECT_EQ(decode_saved_text("\xef\xbb\xbf" + clean), clean);
-  for (const bool big_endian : {false, true}) {
-    EXPECT_EQ(decode_saved_text(in_utf16(wide, big_endian)), clean);
-    EXPECT_EQ(decode_saved_text(in_utf16(u"\ufeff" + wide, big_endian)), clean);
-  }
 }
 
 TEST(SavedText, other_bytes_stay_as_they_are) {
@@ -36,8 +31,11 @@ TEST(SavedText, an_error_names_the_encoding) {
     const auto text = decode_saved_text(bytes);
     return text ? std::string() : text.error();
   };
-  EXPECT_TRUE(error(in_utf16(u"\ufeffab", false) + "c").contains("odd number"));
-  EXPECT_TRUE(error(in_utf16(std::u16string{0xfeff, 0xd83d}, true)).contains("surrogate"));
+  for (const bool big_endian : {false, true})
+    EXPECT_EQ(error(in_utf16(u"\ufeffab", big_endian)),
+              "the text is UTF-16; convert it with iconv -f UTF-16 -t UTF-8");
+  EXPECT_TRUE(error(in_utf16(u"ab", false)).contains("iconv -f UTF-16LE "));
+  EXPECT_TRUE(error(in_utf16(u"ab", true)).contains("iconv -f UTF-16BE "));
   EXPECT_TRUE(error(std::string("\xff\xfe\0\0a\0\0\0", 8)).contains("UTF-32"));
 }
 

@@ -153,11 +153,12 @@ TEST(Access, is_exposed_when_others_can_read_the_password) {
   EXPECT_EQ(missing.error().code, Errc::not_found);
 }
 
-TEST(Access, is_the_same_in_utf16) {
+TEST(Access, names_the_conversion_for_utf16) {
   std::string saved = "\xff\xfe";
   for (const char c : std::string_view("security.protocol=SSL\r\n")) saved += {c, '\0'};
-  EXPECT_TRUE(read(saved).tls);
-  EXPECT_TRUE(read(saved).notes.empty());
+  const auto access = parse_access(saved);
+  ASSERT_FALSE(access.has_value());
+  EXPECT_TRUE(access.error().message.contains("iconv -f UTF-16 -t UTF-8"));
 }
 
 TEST(Access, returns_the_bootstrap_servers_on_request) {

@@ -21,7 +21,7 @@ TEST(Password, is_one_line_without_its_end) {
   EXPECT_EQ(password_of("secret"), "secret");
   EXPECT_EQ(password_of("\r\nsecret\r\n \r\n\r\n"), "secret");
   EXPECT_EQ(password_of("\xef\xbb\xbfsecret\r\n"), "secret");
-  EXPECT_EQ(password_of(std::string("\xff\xfeo\0k\0\r\0\n\0", 10)), "ok");
+  EXPECT_EQ(password_of(std::string("\xff\xfeo\0k\0\r\0\n\0", 10)), "refused");
   EXPECT_EQ(password_of(" two words \"'\\ \n"), " two words \"'\\ ");
   EXPECT_EQ(password_of("caf\xc3\xa9\n"), "caf\xc3\xa9");
 }

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "client/server.h"
+#include "esc/base/host_port.h"
 
 namespace esc::ops::test {
 namespace {
@@ -50,8 +51,8 @@ TEST_F(TcpClientTest, rejects_malformed_addresses) {
   for (const std::string address :
        {"127.0.0.1", "127.0.0.1:", "127.0.0.1:-1", "127.0.0.1:65536", "127.0.0.1:9x",
         "127.0.0.1:99999999999999999999999", ":9092", "a\nb:9092"})
-    EXPECT_FALSE(parse_tcp_address(address)) << address;
-  EXPECT_EQ(parse_tcp_address("[::1]:9092").value().host, "::1");
+    EXPECT_FALSE(split_host_port(address)) << address;
+  EXPECT_EQ(split_host_port("[::1]:9092").value().host, "::1");
   TcpClient malformed(context, "127.0.0.1:");
   malformed.connect(kSecond, record());
   EXPECT_EQ(run(), "127.0.0.1: is not a valid address (HOST:PORT)");

@@ -78,7 +78,7 @@ Result<std::string> ask(std::string_view question) {
 }
 
 Result<std::string> read_from(std::istream& input) {
-  std::string text(4 * kPasswordBytesMax, '\0');  // room for UTF-16 and blank lines
+  std::string text(4 * kPasswordBytesMax, '\0');  // room for blank lines
   input.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<std::size_t>(input.gcount()));
   if (input.peek() != std::istream::traits_type::eof())

@@ -24,6 +24,8 @@ namespace esc {
 // fraction, so "500us" becomes 0.5. Other values are returned unchanged.
 [[nodiscard]] std::string plain_setting(std::string_view key, std::string_view value);
 
+// Formats milliseconds since 1970, such as "2021-02-05T19:14:42.007Z".
+[[nodiscard]] std::string utc_text(std::int64_t time_ms);
 // Formats a duration, such as "3 s", "5 min" or "2 days".
 [[nodiscard]] std::string duration_text(std::int64_t milliseconds);
 // Formats a size, such as "512 B" or "1.5 GiB".

@@ -1,4 +1,4 @@
-// Decodes text files in the encodings that editors and shells commonly write.
+// Reads text files, which are UTF-8 with an optional byte order mark.
 #pragma once
 
 #include <cstdint>
@@ -8,14 +8,15 @@
 
 namespace esc {
 
-// Strips a byte order mark and converts UTF-16 to UTF-8. Other bytes are returned unchanged. UTF-16 without a
-// mark is recognized by the zero bytes of its ASCII characters. The error names the cause.
+// Strips the byte order mark of UTF-8, and returns other bytes unchanged. Fails for UTF-16 and UTF-32, with a
+// message that names the encoding and the command to convert it.
 [[nodiscard]] std::expected<std::string, std::string> decode_saved_text(std::string_view bytes);
 
 // Removes leading and trailing spaces, tabs and line breaks.
 [[nodiscard]] std::string_view strip_blanks(std::string_view text);
 // Converts ASCII letters to lower case and leaves all other bytes unchanged.
 [[nodiscard]] std::string lower_case(std::string_view text);
+[[nodiscard]] bool equals_ignoring_case(std::string_view a, std::string_view b);
 // Appends a Unicode character in UTF-8.
 void append_code_point(std::string& out, std::uint32_t code);
 

@@ -26,13 +26,6 @@ class io_context;
 
 namespace esc::ops {
 
-struct TcpAddress {
-  std::string host;  // without the brackets of an IPv6 address
-  std::uint16_t port = 0;
-};
-// Parses HOST:PORT or [IPV6]:PORT. The host contains no character that shown() would escape.
-[[nodiscard]] Result<TcpAddress> parse_tcp_address(std::string_view address);
-
 class TcpClient {
  public:
   // Gets the number of bytes that were transferred, which is 0 for connect() and start_tls().

@@ -170,11 +170,6 @@ Task<Outcome<HttpAuthenticator::Known>> HttpAuthenticator::look_up(std::string u
       found.ended_sessions.assign(told.ended_sessions.begin(), told.ended_sessions.end());
       if (!told.credentials.empty()) found.hash = static_cast<auth::Hash>(told.credentials[0].mechanism);
       const bool is_free_name = told.error_code == wire::ErrorCode::resource_not_found;
-      if (!is_local && is_free_name && told.mark.empty()) {
-        co_return reject(401, 40101,
-                         "tokens over HTTP need feature level 4: upgrade all nodes, then run esctl cluster "
-                         "upgrade --finalize");
-      }
       const bool may_authenticate = is_local ? !told.locked && !told.credentials.empty() : is_free_name;
       if (may_authenticate) found.mark = as_text(told.mark);
       // Unknown names are not cached, because an unauthenticated client can send any name.
@@ -262,11 +257,7 @@ Task<Outcome<void>> HttpAuthenticator::log_out(const ops::HttpRequest& request) 
   const auto code_of = [](const wire::AlterUserResponse& response) { return response.error_code; };
   const auto reply =
       co_await nodes_.ask<wire::AlterUserResponse>(async_client::Place::any_node(), change, code_of);
-  // A node of an older release does not know the action.
-  const wire::ErrorCode code = reply ? reply->message.error_code : wire::ErrorCode::request_timed_out;
-  const bool is_too_old =
-      code == wire::ErrorCode::unsupported_version || code == wire::ErrorCode::invalid_request;
-  if (code == wire::ErrorCode::none || is_too_old) co_return Outcome<void>();
+  if (reply && reply->message.error_code == wire::ErrorCode::none) co_return Outcome<void>();
   co_return reject(503, 50302,
                    "the session has ended only on this node, because the cluster could not store the logout. "
                    "A new password ends all sessions of a local user");

@@ -106,7 +106,7 @@ class HttpAuthenticator {
   // known_ so that such names cannot evict local users.
   std::map<std::string, Known> known_by_token_;
   // The sessions that were logged out on this node, identified by expiry time and user. The node needs its
-  // own list, because the catalog stores a logout only after a delay, and not at all below feature level 4.
+  // own list, because the catalog stores a logout only after a delay.
   std::set<std::pair<WallMs, std::string>> ended_here_;
   // The start time of the latest session. Sessions are identified by their expiry times, which must therefore
   // differ. If two logins occur in the same millisecond, the second session starts one millisecond later.

@@ -2,7 +2,6 @@
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
-#include <strings.h>
 
 #include <algorithm>
 #include <string>
@@ -48,10 +47,6 @@ std::optional<ApiError> forbidden(std::string message) {
 }
 
 }  // namespace
-
-bool equals_ignoring_case(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && (a.empty() || ::strncasecmp(a.data(), b.data(), a.size()) == 0);
-}
 
 std::string_view host_in(std::string_view authority) {
   if (authority.starts_with('[')) {

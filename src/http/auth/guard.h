@@ -7,6 +7,7 @@
 
 #include "../names.h"
 #include "../routes.h"
+#include "esc/base/saved_text.h"
 #include "esc/http/site.h"
 
 namespace esc::http {
@@ -17,7 +18,6 @@ namespace esc::http {
 
 // Returns the host without the port: "node" for "node:9644", and "::1" for "[::1]:9644".
 [[nodiscard]] std::string_view host_in(std::string_view authority);
-[[nodiscard]] bool equals_ignoring_case(std::string_view a, std::string_view b);
 // Returns true if `host` is an IP address, localhost or one of this node's host names.
 [[nodiscard]] bool is_allowed_host(const Access& access, std::string_view host);
 

@@ -80,7 +80,7 @@ Json data_json(const Data& data) {
 Json stored_json(const Call& call, const Wanted& wanted, const async_client::Stored& stored) {
   Json json = {{"error_code", 200},           {"cluster_id", call.parts[0]},
                {"topic_name", call.parts[1]}, {"partition_id", stored.partition},
-               {"offset", stored.offset},     {"timestamp", time_text(stored.timestamp)}};
+               {"offset", stored.offset},     {"timestamp", utc_text(stored.timestamp)}};
   json["key"] = data_json(wanted.key);
   json["value"] = data_json(wanted.value);
   return json;

@@ -2,10 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <boost/locale/utf.hpp>
 #include <cmath>
 #include <cstring>
-#include <ctime>
 
+#include "esc/base/moment.h"
 #include "esc/base/text.h"
 
 namespace esc::search {
@@ -27,15 +28,11 @@ bool is_ascii_block(const char* bytes) {
 std::size_t printable_length(std::string_view bytes, std::size_t at) {
   const unsigned lead = static_cast<unsigned char>(bytes[at]);
   if (lead < 0x7f) return lead >= 0x20 || lead == '\t' || lead == '\n' || lead == '\r' ? 1 : 0;
-  const std::size_t length = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
-  if (lead < 0xc2 || lead > 0xf4 || bytes.size() - at < length) return 0;
-  unsigned code = lead & (0x7fU >> length);
-  for (std::size_t i = at + 1; i < at + length; ++i) {
-    if ((bytes[i] & 0xc0) != 0x80) return 0;
-    code = code << 6 | (bytes[i] & 0x3f);
-  }
-  const unsigned lowest = length == 2 ? 0xa0 : length == 3 ? 0x800 : 0x10000;
-  return code >= lowest && code <= 0x10ffff && (code < 0xd800 || code > 0xdfff) ? length : 0;
+  namespace utf = boost::locale::utf;
+  const char* next = bytes.data() + at;
+  const utf::code_point code = utf::utf_traits<char>::decode(next, bytes.data() + bytes.size());
+  return code >= 0xa0 && utf::is_valid_codepoint(code) ? static_cast<std::size_t>(next - bytes.data()) - at
+                                                       : 0;
 }
 
 }  // namespace
@@ -123,13 +120,7 @@ std::string time_literal(double seconds) {
   constexpr double kYear1 = -62'135'596'800;
   constexpr double kYear10000 = 253'402'300'800;
   if (!(seconds >= kYear1 && seconds < kYear10000)) return float_literal(seconds);
-  const std::int64_t milliseconds = std::llround(seconds * 1000);
-  const std::int64_t fraction = (milliseconds % 1000 + 1000) % 1000;
-  const std::time_t whole = (milliseconds - fraction) / 1000;
-  std::tm date{};
-  ::gmtime_r(&whole, &date);
-  return fmt::format("\"{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z\"", date.tm_year + 1900, date.tm_mon + 1,
-                     date.tm_mday, date.tm_hour, date.tm_min, date.tm_sec, fraction);
+  return string_literal(utc_text(std::llround(seconds * 1000)));
 }
 
 bool finish_member_name(std::string& json, std::size_t begin) {

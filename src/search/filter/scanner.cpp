@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <span>
 
+#include "esc/base/saved_text.h"
 #include "esc/json/json_string.h"
 #include "expression.h"
 
@@ -45,9 +46,7 @@ std::optional<std::string> FilterWord::other_text() const {
 }
 
 bool FilterWord::is(std::string_view keyword) const {
-  return std::ranges::equal(source, keyword, {}, [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
+  return equals_ignoring_case(source, keyword);
 }
 
 void FilterScanner::move_to(std::size_t at) {

@@ -89,7 +89,7 @@ def files_from_openssl_work(context: Context) -> None:
          f"openssl pkcs8 -topk8 -in leaf.key {locked} -v1 PBE-MD5-DES -provider legacy -provider default -out des.key")
     concatenate(context, "reversed.pem", "root.pem", "leaf.key", "middle.pem", "leaf.pem")
     concatenate(context, "chain.der", "leaf.der", "middle.der")
-    (context.dir / "windows.p7b").write_text((context.dir / "pem.p7b").read_text().replace("PKCS7", "CERTIFICATE"), "utf-16", newline="\r\n")
+    (context.dir / "windows.p7b").write_text((context.dir / "pem.p7b").read_text().replace("PKCS7", "CERTIFICATE"), "utf-8-sig", newline="\r\n")
     (context.dir / "joined.pem").write_text((context.dir / "leaf.chain").read_text().replace("-\n-", "--"))
     _, port = start_mutual_tls(context, certificate="rc2.p12", key_password="password", client_ca="root.p12", client_ca_password="password")
     # Each side trusts only the root, so a handshake proves that the other side has sent the intermediate.
