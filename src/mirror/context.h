@@ -5,6 +5,7 @@
 
 #include "alarm.h"
 #include "esc/wire/api/describe_mirrors.h"
+#include "esc/wire/api/mirror_progress.h"
 
 namespace esc::mirror {
 
@@ -30,6 +31,7 @@ struct MirrorContext {
   Alarm& describe_again;  // makes the service read the node's mirrors and partitions again
   Alarm& report_again;    // makes the service publish its report now
   catalog::Mirror definition{};
+  wire::MirrorState state = wire::MirrorState::not_started;
   // The result of the last Metadata request to the source.
   std::string source_cluster_id{};
   std::string source_error{};

@@ -8,12 +8,6 @@ namespace {
 // A message can contain text of the source, and a string in a response is limited to 32 KiB.
 constexpr std::size_t kMessageBytesMax = 2 * kKiB;
 
-wire::MirrorState reported_state(const catalog::Mirror& mirror) {
-  if (!mirror.started()) return wire::MirrorState::not_started;
-  if (mirror.promoted()) return wire::MirrorState::promoted;
-  return mirror.paused ? wire::MirrorState::paused : wire::MirrorState::following;
-}
-
 }  // namespace
 
 void ProgressReport::add_partitions(const Copier& copier, Arrays& arrays) {
@@ -50,7 +44,7 @@ void ProgressReport::add(const MirrorContext& context, const Copier* copier, con
   Response::Mirror& mirror = mirrors_.emplace_back();
   mirror = {.name = context.definition.name,
             .id = static_cast<std::int64_t>(context.definition.id.value()),
-            .state = reported_state(context.definition),
+            .state = context.state,
             .source_cluster_id = context.source_cluster_id,
             .source_error = cut(context.source_error, kMessageBytesMax),
             .topics = arrays.topics,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "esc/client/mirror_summary.h"
 #include "progress_report.h"
 #include "promoted_topics.h"
 #include "rounds.h"
@@ -47,7 +48,11 @@ class Service::Impl {
   }
 
  private:
-  // The pause grows with the duration of the request, so that a node with many partitions stays responsive.
+  // The pause grows with the duration of the work, so that a node with many partitions stays responsive.
+  Task<void> pause_after(Nanos began, Nanos at_least) {
+    return sleep_for(environment_, std::clamp(4 * (environment_.now() - began), at_least, kSecond));
+  }
+
   Task<void> follow_catalog() {
     const wire::DescribeMirrorsRequest request{.include_partitions = true};
     std::optional<Nanos> interval;
@@ -59,8 +64,7 @@ class Service::Impl {
       if (has_reply) update(reply->message);
       interval = has_reply ? kDescribeInterval : kSecond / 5;
       if (has_reply && mirrors_.empty()) interval.reset();
-      const Nanos pause = std::clamp(4 * (environment_.now() - began), kDescribePauseMin, kSecond);
-      co_await sleep_for(environment_, pause);
+      co_await pause_after(began, kDescribePauseMin);
     }
   }
 
@@ -70,8 +74,7 @@ class Service::Impl {
       co_await report_again_.wait(interval);
       const Nanos began = environment_.now();
       environment_.publish(report());
-      const Nanos pause = std::clamp(4 * (environment_.now() - began), kReportPauseMin, kReportInterval);
-      co_await sleep_for(environment_, pause);
+      co_await pause_after(began, kReportPauseMin);
     }
   }
 
@@ -112,6 +115,7 @@ class Service::Impl {
     if (source_of(definition) != source_of(mirror.context.definition)) mirror.copier.reset();
     const bool runs = !definition.paused && !definition.promoted();
     mirror.context.definition = std::move(definition);
+    mirror.context.state = client::mirror_state(described.definition);
     mirror.controller_term = term;
     mirror.history.complete_at = std::max(mirror.history.complete_at, described.complete_at_ms);
     if (term >= 0 && !mirror.watch &&
