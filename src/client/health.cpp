@@ -41,13 +41,8 @@ std::string time_text(std::int64_t ms) {
 
 class HealthEvaluator {
  public:
-  explicit HealthEvaluator(std::span<const NodeReport> nodes) : nodes_(nodes) {
-    for (const NodeReport& node : nodes) {
-      std::size_t begun = node.status == nullptr ? 0 : node.status->groups.size();
-      while (begun > 0 && !node.status->groups[begun - 1].has_started()) --begun;
-      groups_ = std::max(groups_, static_cast<std::int32_t>(begun));
-    }
-  }
+  explicit HealthEvaluator(std::span<const NodeReport> nodes)
+      : nodes_(nodes), groups_(static_cast<std::int32_t>(started_groups(nodes))) {}
 
   Health evaluate() {
     for (const NodeReport& node : nodes_) {
@@ -75,7 +70,6 @@ class HealthEvaluator {
     report_datagram_paths();
     report_open();
     report_epoll();
-    report_unknown();
     evaluate_stops();
     return std::move(health_);
   }
@@ -95,16 +89,11 @@ class HealthEvaluator {
     return told(find(node), group);
   }
 
-  // Returns the leader's view of the Raft group, or null. If several nodes claim to lead, the highest term
-  // wins.
+  // Returns the leader's view of the Raft group, or null.
   [[nodiscard]] const NodeStatus::Group* leading(std::int32_t group) const {
-    const NodeStatus::Group* leader = nullptr;
-    for (const NodeReport& node : nodes_) {
-      const NodeStatus::Group* const own = told(&node, group);
-      if (own != nullptr && own->leader_id == node.id && (leader == nullptr || own->term > leader->term))
-        leader = own;
-    }
-    return leader;
+    const auto index = static_cast<std::size_t>(group);
+    const NodeStatus* const leader = leader_status(nodes_, index);
+    return leader == nullptr ? nullptr : &leader->groups[index];
   }
   // Returns the leader's view or, without a leader, that of the node with the longest Raft log.
   [[nodiscard]] const NodeStatus::Group* newest(std::int32_t group) const {
@@ -151,7 +140,7 @@ class HealthEvaluator {
   [[nodiscard]] bool linked(std::int32_t a, std::int32_t b, std::int32_t group) const {
     const auto sees = [&](std::int32_t from, std::int32_t to) {
       const NodeStatus::Group* const own = told(from, group);
-      return own == nullptr || own->disk == NodeStatus::kDiskUnknown || among(own->linked, to);
+      return own == nullptr || among(own->linked, to);
     };
     return sees(a, b) && sees(b, a);
   }
@@ -504,17 +493,6 @@ class HealthEvaluator {
                               ". escd doctor shows the cause and the fix");
   }
 
-  void report_unknown() {
-    Numbers silent;
-    for (const NodeReport& node : nodes_) {
-      const NodeStatus::Group* const own = told(&node, 0);
-      if (own != nullptr && own->disk == NodeStatus::kDiskUnknown) silent.push_back(node.id);
-    }
-    if (!silent.empty())
-      health_.notes.push_back("the disk, clock and connection status of " + counted("node", silent) +
-                              " is unknown, because an earlier release does not report it");
-  }
-
   void evaluate_stops() {
     Numbers needed_for;
     for (const NodeReport& node : nodes_) {
@@ -545,6 +523,28 @@ class HealthEvaluator {
 };
 
 }  // namespace
+
+std::size_t started_groups(std::span<const NodeReport> nodes) {
+  std::size_t count = 0;
+  for (const NodeReport& node : nodes) {
+    std::size_t started = node.status == nullptr ? 0 : node.status->groups.size();
+    while (started > 0 && !node.status->groups[started - 1].has_started()) --started;
+    count = std::max(count, started);
+  }
+  return count;
+}
+
+const NodeStatus* leader_status(std::span<const NodeReport> nodes, std::size_t group) {
+  const NodeStatus* leader = nullptr;
+  for (const NodeReport& node : nodes) {
+    if (node.status == nullptr || group >= node.status->groups.size()) continue;
+    const NodeStatus::Group& own = node.status->groups[group];
+    if (!own.absent && own.leader_id == node.id &&
+        (leader == nullptr || own.term > leader->groups[group].term))
+      leader = node.status;
+  }
+  return leader;
+}
 
 std::string counted(std::string_view what, std::span<const std::int32_t> numbers) {
   std::string text(what);

@@ -22,12 +22,7 @@ const ReportedGroup* newest_placement(std::span<const NodeReport> nodes, std::si
 }
 
 std::size_t placed_groups(std::span<const NodeReport> nodes) {
-  std::size_t started = 0;
-  for (const NodeReport& node : nodes) {
-    for (std::size_t id = started; const ReportedGroup* const group = group_at(node.status, id); ++id) {
-      if (group->has_started()) started = id + 1;
-    }
-  }
+  const std::size_t started = started_groups(nodes);
   const ReportedGroup* const next = newest_placement(nodes, started);
   return started + (next != nullptr && next->split_from >= 0 ? 1 : 0);
 }
@@ -83,17 +78,6 @@ std::vector<GroupPlacement> placements_of(std::span<const NodeReport> nodes) {
   for (std::size_t group = 0; group < placements.size(); ++group)
     placements[group] = group_placement(nodes, group);
   return placements;
-}
-
-const wire::NodeStatusResponse* leader_status(std::span<const NodeReport> nodes, std::size_t group) {
-  const wire::NodeStatusResponse* leader = nullptr;
-  for (const NodeReport& node : nodes) {
-    const ReportedGroup* const own = group_at(node.status, group);
-    if (own != nullptr && own->leader_id == node.id &&
-        (leader == nullptr || own->term > leader->groups[group].term))
-      leader = node.status;
-  }
-  return leader;
 }
 
 }  // namespace esc::client

@@ -41,16 +41,6 @@ Load gauges_of(const client::NodeReport& node, const std::vector<State::RaftGrou
   return load;
 }
 
-// Returns -1 if a Raft group has no leader, because only leaders report their offsets.
-std::int64_t sum_of_offsets(const std::vector<State::RaftGroup>& groups) {
-  std::int64_t sum = 0;
-  for (const State::RaftGroup& group : groups) {
-    if (group.leader < 0) return -1;
-    sum += group.records;
-  }
-  return sum;
-}
-
 }  // namespace
 
 double Load::of(std::string_view series) const {
@@ -90,30 +80,22 @@ void LoadMeter::Totals::add_rates_since(const Totals& before, Load& load) const 
 }
 
 void LoadMeter::update(const std::vector<client::NodeReport>& nodes,
-                       const std::vector<State::RaftGroup>& groups, Nanos now) {
+                       const std::vector<State::RaftGroup>& groups) {
   const auto before = std::exchange(totals_, {});
   nodes_.clear();
-  bool has_earlier_release = false;
   for (const client::NodeReport& report : nodes) {
     if (report.status == nullptr) continue;
     const Totals& totals = totals_[report.id] = Totals::of(*report.status);
     Load& load = nodes_[report.id] = gauges_of(report, groups);
     if (const auto found = before.find(report.id); found != before.end())
       totals.add_rates_since(found->second, load);
-    has_earlier_release = has_earlier_release || totals.records < 0;
   }
   cluster_ = {};
   for (const Series& series : kNodeSeries) {
-    if (has_earlier_release && series.over_nodes == Aggregation::sum) continue;  // the sum would be too low
     std::vector<double> values;
     for (const auto& [id, load] : nodes_) values.push_back(load.of(series.name));
     cluster_.values[series.name] = aggregate(values, series.over_nodes);
   }
-  const std::int64_t offsets = sum_of_offsets(groups);
-  if (has_earlier_release)
-    cluster_.values["events_per_second"] = per_second(offsets_, offsets, (now - updated_at_) / kMillisecond);
-  offsets_ = offsets;
-  updated_at_ = now;
 }
 
 Load LoadMeter::node(std::int32_t id) const {

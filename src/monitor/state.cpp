@@ -153,13 +153,7 @@ void State::hide() {
 
 // Uses the report of the leader with the highest term. Newly added Raft groups are omitted until they start.
 std::vector<State::RaftGroup> State::groups() const {
-  std::size_t count = 0;
-  for (const Node& node : nodes_) {
-    const auto& told = node.status->groups;
-    std::size_t begun = told.size();
-    while (begun > 0 && !told[begun - 1].has_started()) --begun;
-    count = std::max(count, begun);
-  }
+  const std::size_t count = client::started_groups(words());
   std::vector<RaftGroup> groups(count);
   for (const Node& node : nodes_) {
     for (std::size_t i = 0; i < std::min(count, node.status->groups.size()); ++i) {
@@ -282,7 +276,7 @@ Json State::node_json(const Node& node, const std::vector<RaftGroup>& groups) co
   json["cores"] = node.status->cores;
   json["cpus"] = json::or_null(node.status->cpus);
   json["memory_limit_bytes"] = json::or_null(node.status->memory_limit_bytes);
-  json["disk"] = nullptr;  // release 0.1.0 does not report it
+  json["disk"] = nullptr;
   if (node.status->disk_bytes > 0)
     json["disk"] = {{"total_bytes", node.status->disk_bytes}, {"free_bytes", node.status->disk_free_bytes}};
   json["disks"] = Json::array();

@@ -259,7 +259,7 @@ Task<void> Survey::watch_nodes() {
   while (true) {
     (void)co_await state_.newest();
     const std::vector<State::RaftGroup> groups = state_.groups();
-    load_.update(state_.words(), groups, std::chrono::nanoseconds(Clock::now().time_since_epoch()).count());
+    load_.update(state_.words(), groups);
     if (!groups.empty()) note_marks(groups);
     record();
     co_await nodes_.pause((kTickMs - wall_ms() % kTickMs + 1) * kMillisecond);

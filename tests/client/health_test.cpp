@@ -307,17 +307,11 @@ TEST(Health, nodes_that_are_open_to_others_are_told) {
   EXPECT_EQ(text_of(health.degraded), "");
 }
 
-TEST(Health, what_an_earlier_release_does_not_say_is_not_guessed) {
+TEST(Health, counts_entries_while_the_leader_knows_no_lag_time) {
   Cluster cluster;
-  for (std::size_t g = 0; g < 3; ++g) cluster.group(2, g).disk = StatusResponse::kDiskUnknown;
-  cluster.unlink(2);
-  cluster.status(2).wall_ms = 0;
   for (const std::int32_t follower : {1, 3}) cluster.peer(2, 1, follower).behind_ms = -1;
   cluster.peer(2, 1, 1).match_index = 900;
   const Health health = cluster.evaluate();
-  EXPECT_EQ(text_of(health.notes),
-            "the disk, clock and connection status of node 2 is unknown, because an earlier release does not "
-            "report it\n");
   EXPECT_EQ(text_of(health.degraded), "");
   EXPECT_EQ(health.may_stop, (Numbers{1, 2, 3}));
   cluster.peer(2, 1, 1).match_index = 1;

@@ -53,7 +53,7 @@ TEST(SlowRequests, every_node_without_a_report_has_a_reason) {
   const std::vector<NodeReport> nodes = {{1, &fine}, {2, &old}, {3}, {4, &behind}, {5, &fine}};
   const auto slow = merge_slow_requests({}, nodes);
   ASSERT_EQ(slow.missing.size(), 4u);
-  EXPECT_TRUE(slow.missing.at(2).contains("earlier release"));
+  EXPECT_TRUE(slow.missing.at(2).contains("did not report"));
   EXPECT_TRUE(slow.missing.at(3).contains("unreachable"));
   EXPECT_TRUE(slow.missing.at(4).contains("UNKNOWN_TOPIC"));
   EXPECT_TRUE(slow.missing.at(5).contains("node 1 responded"));

@@ -83,8 +83,7 @@ class TwoNodes : public testing::Test {
   }
   void poll(std::int64_t second, const wire::NodeStatusResponse& other) {
     const wire::NodeStatusResponse own = after(second);
-    meter_.update({{.id = 1, .status = &own}, {.id = 2, .status = &other}},
-                  {{.leader = 1, .records = second * 170}}, second * kSecond);
+    meter_.update({{.id = 1, .status = &own}, {.id = 2, .status = &other}}, {{.leader = 1}});
   }
   LoadMeter meter_;
 };
@@ -99,14 +98,6 @@ TEST_F(TwoNodes, rates_add_up_and_a_restart_leaves_a_gap) {
   poll(20, after(1));
   EXPECT_TRUE(std::isnan(meter_.node(2).of("cpu_percent")));
   EXPECT_EQ(meter_.cluster().of("events_per_second"), 100);
-}
-
-TEST_F(TwoNodes, an_earlier_release_causes_no_partial_sums) {
-  poll(10, {.uptime_ms = 10'000});
-  poll(15, {.uptime_ms = 15'000});
-  EXPECT_EQ(meter_.cluster().of("events_per_second"), 170);
-  EXPECT_TRUE(std::isnan(meter_.cluster().of("bytes_in_per_second")));
-  EXPECT_EQ(meter_.node(1).of("bytes_in_per_second"), 2000);
 }
 
 TEST(HttpAddress, is_one_that_the_kafka_clients_can_reach) {

@@ -83,10 +83,8 @@ void print_acls(const Options& options, const Title& title, const Acls& rules) {
     const auto& [user, resource, host, permission] = line;
     const char* const acl = permission == auth::Permission::deny ? "deny" : "allow";
     const bool is_prefix = resource.pattern == auth::PatternType::prefixed;
-    Json names = Json::array();
-    for (const std::string& each : operations) names.push(each);
     Json item = Json::object();
-    item.set("user", user).set("rule", acl).set("operations", std::move(names));
+    item.set("user", user).set("rule", acl).set("operations", json_array(operations));
     item.set("type", type_text(resource.type)).set("name", resource.name);
     items.push(item.set("pattern", is_prefix ? "prefixed" : "literal").set("host", host));
     table.add({user, acl, fmt::format("{}", fmt::join(operations, ", ")), resource_text(resource), host});

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "esc/base/quantity.h"
+#include "esc/base/saved_text.h"
 #include "esc/base/text.h"
 
 namespace esc::esctl {
@@ -55,11 +56,8 @@ constexpr std::array kOperationWords = {
 
 // DescribeConfigs and DESCRIBE_CONFIGS, as Kafka writes them, are describe-configs.
 std::string without_style(std::string_view word) {
-  std::string plain;
-  for (const char c : word) {
-    if (c == '-' || c == '_') continue;
-    plain += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
+  std::string plain = lower_case(word);
+  std::erase_if(plain, [](char c) { return c == '-' || c == '_'; });
   return plain;
 }
 

@@ -107,17 +107,17 @@ void print_balance_json(const ClusterReport& report, const wire::NodeStatusRespo
         .set("partitions", json_or_null(share.partitions))
         .set("leads", report.groups_led(node.id));
     nodes.push(json.set("bytes", json_or_null(share.bytes))
-                   .set("disk_free_bytes", json_or_null(node.disk_free_bytes)));
+                   .set("disk_free_bytes", json_or_null(node.status().disk_free_bytes)));
   }
   Json changes = Json::array();
   for (const GroupPlacement& each : changes_of(report)) changes.push(placement_json(each));
-  Json obstacles = Json::array();
-  for (const wire::String obstacle : status.balance_obstacles) obstacles.push(std::string(obstacle));
   Json json = Json::object();
   json.set("replication_factor", status.replication_factor == 0 ? Json() : Json(status.replication_factor));
   json.set("state", std::string(status.balance_state));
   json.set("activity", status.balance_activity.empty() ? Json() : Json(std::string(status.balance_activity)));
-  json.set("obstacles", std::move(obstacles)).set("moves", std::move(changes)).set("nodes", std::move(nodes));
+  json.set("obstacles", json_array(status.balance_obstacles))
+      .set("moves", std::move(changes))
+      .set("nodes", std::move(nodes));
   fmt::print("{}\n", json.text());
 }
 
@@ -167,7 +167,8 @@ void print_balance_text(const ClusterReport& report, const wire::NodeStatusRespo
     if (node.answered()) {
       table.add({std::to_string(node.id), std::to_string(share.replicas),
                  std::to_string(report.groups_led(node.id)), std::to_string(share.partitions),
-                 size_text(share.bytes), node.disk_free_bytes < 0 ? "" : size_text(node.disk_free_bytes)});
+                 size_text(share.bytes),
+                 node.status().disk_free_bytes < 0 ? "" : size_text(node.status().disk_free_bytes)});
     } else {
       table.add({std::to_string(node.id), "UNREACHABLE", "", "", "", ""}, Tone::bad);
     }

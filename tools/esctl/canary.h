@@ -1,13 +1,11 @@
 // An end-to-end health check. The leader of each Raft group commits a test record, the canary, which proves
 // that a majority can store data. The check requires Describe permission on the cluster.
 //
-// The topic __esctl_canary has one partition per Raft group and a retention of one hour. If a node runs
-// release 0.2.0 or older, esctl produces the records itself.
+// The topic __esctl_canary has one partition per Raft group and a retention of one hour.
 #pragma once
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "cluster_client.h"
@@ -18,7 +16,6 @@ namespace esc::esctl {
 using wire::kCanaryTopic;
 
 struct CanaryResult {
-  std::string_view of = "group";  // the unit of `partitions`; "partition" with older nodes
   struct Partition {
     std::int32_t leader = -1;  // the node that acknowledged the record
     bool committed = false;
@@ -38,10 +35,8 @@ enum class RaftGroupCount : std::uint8_t {
 };
 
 // Retries until every Raft group has committed or the deadline passes. `bootstrap` must list all nodes.
-// Failed commits are reported in the result. With older nodes, the call fails if the topic cannot be found or
-// created.
-[[nodiscard]] Result<CanaryResult> commit_canary(const Bootstrap& bootstrap, std::uint32_t groups,
-                                                 Deadline deadline,
-                                                 RaftGroupCount count = RaftGroupCount::as_given);
+// Failed commits are reported in the result.
+[[nodiscard]] CanaryResult commit_canary(const Bootstrap& bootstrap, std::uint32_t groups, Deadline deadline,
+                                         RaftGroupCount count = RaftGroupCount::as_given);
 
 }  // namespace esc::esctl

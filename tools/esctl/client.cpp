@@ -61,8 +61,10 @@ std::string explain_entrance(const client::ClientError& failure, std::string_vie
 template <ConfigOption kOption>
 std::string explain(const client::ClientError& failure) {
   using enum client::ClientError::Kind;
-  const bool is_source = kOption == ConfigOption::source_config;
-  const std::string_view option = is_source ? "--source-config" : "--command-config";
+  const bool is_source = kOption != ConfigOption::command_config;
+  const std::string_view option = kOption == ConfigOption::from_config ? "--from-config"
+                                  : is_source                          ? "--source-config"
+                                                                       : "--command-config";
   const std::string& address = failure.address;
   const std::string& cause = failure.cause;
   const std::string_view api = failure.api == nullptr ? "" : failure.api->name;
@@ -134,19 +136,13 @@ std::string_view& program_client_id() {
 client::ClientProgram speaker(ClusterAccess access) {
   return {.client_id = program_client_id(),
           .explain = access.option == ConfigOption::source_config ? explain<ConfigOption::source_config>
+                     : access.option == ConfigOption::from_config ? explain<ConfigOption::from_config>
                                                                   : explain<ConfigOption::command_config>,
           .access = access.settings,
           .request_bytes_max = client::kMessageBytesMax};
 }
 
 }  // namespace
-
-ScopedAccess::ScopedAccess(client::Access access)
-    : before_(std::exchange(client::program_access(), std::move(access))) {}
-
-ScopedAccess::~ScopedAccess() {
-  client::program_access() = std::move(before_);
-}
 
 Result<client::Access> read_source_access(const std::string& path) {
   if (path.empty()) return {};

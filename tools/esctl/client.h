@@ -15,28 +15,15 @@ using client::Deadline;
 using client::Reply;
 using Client = client::BlockingClient;
 
-// Overrides the settings of --command-config for its lifetime. No connection may be open when it is
-// constructed or destroyed.
-class ScopedAccess {
- public:
-  explicit ScopedAccess(client::Access access);
-  ~ScopedAccess();
-  ScopedAccess(const ScopedAccess&) = delete;
-  ScopedAccess& operator=(const ScopedAccess&) = delete;
-
- private:
-  client::Access before_;
-};
-
 // Reads the properties file for a second cluster, and prints its warnings. An empty path selects plaintext.
 [[nodiscard]] Result<client::Access> read_source_access(const std::string& path);
 
 // Sets the client id of all later connections. The text must outlive them.
 void set_client_id(std::string_view id);
 
-// The option that names the properties file of a cluster. With --source-config, the addresses come from a
-// mirror and not from --bootstrap.
-enum class ConfigOption : std::uint8_t { command_config, source_config };
+// The option that names the properties file of a cluster. Only with --command-config do the addresses come
+// from --bootstrap.
+enum class ConfigOption : std::uint8_t { command_config, source_config, from_config };
 
 struct ClusterAccess {
   const client::Access* settings = &client::program_access();  // must outlive the connections

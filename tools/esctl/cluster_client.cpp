@@ -27,13 +27,11 @@ Result<ErrorCode> create_once(const Bootstrap& bootstrap, const RequestedTopic& 
                               Deadline deadline) {
   auto controller = connect_controller(bootstrap, deadline);
   if (!controller) return std::unexpected(controller.error());
-  std::vector<wire::CreateTopicsRequest::Config> configs;
-  for (const auto& [key, value] : requested.configs) configs.push_back({key, value});
   const wire::CreateTopicsRequest::Topic topic{.name = requested.name,
                                                .num_partitions = requested.partitions,
                                                .replication_factor = -1,
                                                .assignments = {},
-                                               .configs = configs};
+                                               .configs = {}};
   const auto reply = controller->call<wire::CreateTopicsResponse>(
       wire::CreateTopicsRequest{.topics = {&topic, 1}, .timeout_ms = 2000, .validate_only = false});
   if (!reply) return std::unexpected(reply.error());
@@ -88,11 +86,6 @@ Result<TopicMap> find_leaders(const Bootstrap& bootstrap, std::string_view topic
   return map_topic(bootstrap, topic, deadline, client::BlockingCluster::View::of_one);
 }
 
-Result<TopicMap> find_leaders_anywhere(const Bootstrap& bootstrap, std::string_view topic,
-                                       Deadline deadline) {
-  return map_topic(bootstrap, topic, deadline, client::BlockingCluster::View::of_all);
-}
-
 Result<TopicMaps> find_leaders_of(const Bootstrap& bootstrap, const std::vector<std::string>& topics,
                                   Deadline deadline) {
   auto client = connect_any(bootstrap, deadline);
@@ -115,7 +108,8 @@ Result<TopicMap> ensure_topic(const Bootstrap& bootstrap, const RequestedTopic& 
                               Deadline deadline) {
   Error last{Errc::timeout, fmt::format("topic {} has no leaders yet", requested.name)};
   do {
-    auto leaders = find_leaders_anywhere(bootstrap, requested.name, deadline);
+    // Each node reports only the leaders that it can reach.
+    auto leaders = map_topic(bootstrap, requested.name, deadline, client::BlockingCluster::View::of_all);
     if (leaders && leaders->complete()) return leaders;
     if (!leaders) last = leaders.error();
     if (!leaders && leaders.error().code == Errc::not_found) {

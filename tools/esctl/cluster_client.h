@@ -6,7 +6,6 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "client.h"
@@ -23,10 +22,6 @@ using client::TopicMap;
 // Returns the partition leaders that one node reports. Fails with Errc::not_found for an unknown topic.
 [[nodiscard]] Result<TopicMap> find_leaders(const Bootstrap& bootstrap, std::string_view topic,
                                             Deadline deadline);
-// Works like find_leaders(), but also queries other nodes, because each reports only leaders that it can
-// reach.
-[[nodiscard]] Result<TopicMap> find_leaders_anywhere(const Bootstrap& bootstrap, std::string_view topic,
-                                                     Deadline deadline);
 // find_leaders_of() looks up several topics with one request, and omits those that do not exist.
 using TopicMaps = std::map<std::string, TopicMap>;
 [[nodiscard]] Result<TopicMaps> find_leaders_of(const Bootstrap& bootstrap,
@@ -39,7 +34,6 @@ using TopicMaps = std::map<std::string, TopicMap>;
 struct RequestedTopic {
   std::string_view name;
   std::int32_t partitions = 1;
-  std::vector<std::pair<std::string, std::string>> configs;
 };
 [[nodiscard]] Result<TopicMap> ensure_topic(const Bootstrap& bootstrap, const RequestedTopic& requested,
                                             Deadline deadline);

@@ -35,12 +35,12 @@ struct Lag {
   std::int32_t node = -1;
   std::optional<std::int64_t> entries;  // log entries that are not durable there, if the leader knows
   std::optional<std::int64_t> events;   // records not committed there; unknown when the node gives no answer
-  std::optional<double> seconds;  // since it had all that the leader had then; release 0.2.0 does not say
+  std::optional<double> seconds;        // since it had all that the leader had then, if the leader knows
 };
 
 struct Health {
   ClusterReport report;
-  std::optional<CanaryResult> canary;
+  CanaryResult canary;
   client::Health told;  // and what the canary says
   client::LatencyBudgets latency;
 
@@ -48,10 +48,6 @@ struct Health {
     return !told.unhealthy.empty() ? kExitUnhealthy : !told.degraded.empty() ? kExitDegraded : kExitOk;
   }
 };
-
-std::string first_sentence(const std::string& text) {
-  return text.substr(0, text.find(". "));
-}
 
 const NodeReport* find_node(const ClusterReport& report, std::int32_t id) {
   const auto found = std::ranges::find(report.nodes, id, &NodeReport::id);
@@ -64,9 +60,9 @@ std::vector<Lag> lags_of(const ClusterReport& report, std::size_t group) {
   if (leader == nullptr) return lags;
   const GroupReport& lead = leader->groups[group];
   for (const PeerReport& peer : lead.peers) {
-    Lag& lag = lags.emplace_back(Lag{.node = peer.node, .entries = {}, .events = {}, .seconds = {}});
-    if (peer.position_known) lag.entries = std::max<std::int64_t>(0, lead.last - peer.match);
-    const NodeReport* const node = find_node(report, peer.node);
+    Lag& lag = lags.emplace_back(Lag{.node = peer.node_id, .entries = {}, .events = {}, .seconds = {}});
+    if (peer.position_known()) lag.entries = std::max<std::int64_t>(0, lead.last_index - peer.match_index);
+    const NodeReport* const node = find_node(report, peer.node_id);
     if (node != nullptr && group < node->groups.size())
       lag.events = std::max<std::int64_t>(0, lead.records - node->groups[group].records);
     const std::int64_t silent_ms = peer.last_contact_ms < 0 ? lead.elected_ms : peer.last_contact_ms;
@@ -84,16 +80,15 @@ std::vector<Lag> lags_of(const ClusterReport& report, std::size_t group) {
 // Nobody writes down why a leader changed; what is known of the one before allows a good guess.
 std::string election_reason(const ClusterReport& report, std::size_t group, const NodeReport& leader) {
   const GroupReport& lead = leader.groups[group];
-  const std::int32_t before = lead.previous_leader;
-  if (before < 0 && leader.uptime_ms - lead.elected_ms < 5000) return "cluster startup";
+  const std::int32_t before = lead.previous_leader_id;
+  if (before < 0 && leader.status().uptime_ms - lead.elected_ms < 5000) return "cluster startup";
   if (before < 0) return std::cmp_greater(lead.term, kChildTermsAhead) ? "split" : "node startup";
   if (before == leader.id) return "re-elected after losing its quorum";
   const NodeReport* old = find_node(report, before);
   if (old == nullptr || !old->answered()) return fmt::format("node {} is unreachable", before);
-  if (old->uptime_ms < lead.elected_ms + 1000) return fmt::format("node {} was restarted", before);
-  const std::int32_t preferred =
-      lead.preferred_leader >= 0 ? lead.preferred_leader : report.nodes[group % report.nodes.size()].id;
-  if (leader.id == preferred) return fmt::format("transfer from node {} to the preferred leader", before);
+  if (old->status().uptime_ms < lead.elected_ms + 1000) return fmt::format("node {} was restarted", before);
+  if (leader.id == lead.preferred_leader_id)
+    return fmt::format("transfer from node {} to the preferred leader", before);
   return fmt::format("node {} transferred leadership, stalled or was isolated", before);
 }
 
@@ -122,7 +117,7 @@ Result<Health> examine(const Options& options) {
   }
   Health health;
   const auto groups = static_cast<std::uint32_t>(std::max<std::size_t>(earlier->groups(), 1));
-  auto canary = commit_canary(nodes, groups, std::min(options.deadline(), Clock::now() + kCanaryTimeout));
+  health.canary = commit_canary(nodes, groups, std::min(options.deadline(), Clock::now() + kCanaryTimeout));
   // Elections are short, so query the nodes again before reporting one.
   const auto look_until = Clock::now() + kElectionTimeout;
   do {
@@ -133,12 +128,8 @@ Result<Health> examine(const Options& options) {
   } while (elects(health.told) && Clock::now() < look_until);
   health.report.unexpected_node_id = earlier->unexpected_node_id;  // the members were asked now
   std::vector<std::string>& unhealthy = health.told.unhealthy;
-  if (!canary) {
-    unhealthy.push_back("cannot create the canary topic: " + first_sentence(canary.error().message));
-  } else {
-    if (!canary->all()) unhealthy.push_back("a canary record was not committed: " + canary->first_error());
-    health.canary = std::move(*canary);
-  }
+  if (!health.canary.all())
+    unhealthy.push_back("a canary record was not committed: " + health.canary.first_error());
   if (health.report.without_leader > 0)
     unhealthy.push_back(fmt::format("{} partition{} no leader", health.report.without_leader,
                                     health.report.without_leader == 1 ? " has" : "s have"));
@@ -169,8 +160,8 @@ Json groups_json(const Health& health) {
     json.set("group", group).set("leader", leader != nullptr ? Json(leader->id) : Json());
     if (leader != nullptr) {
       const GroupReport& lead = leader->groups[group];
-      json.set("term", lead.term).set("commit_index", lead.commit).set("last_index", lead.last);
-      json.set("elected_ms_ago", lead.elected_ms).set("previous_leader", lead.previous_leader);
+      json.set("term", lead.term).set("commit_index", lead.commit_index).set("last_index", lead.last_index);
+      json.set("elected_ms_ago", lead.elected_ms).set("previous_leader", lead.previous_leader_id);
       json.set("likely_reason", election_reason(health.report, group, *leader));
     }
     Json followers = Json::array();
@@ -182,9 +173,9 @@ Json groups_json(const Health& health) {
 
 // Describes each file system of the node. Returns null if the node reports none.
 Json disks_json(const NodeReport& node) {
-  if (node.told == nullptr || node.told->message.disks.empty()) return {};
+  if (node.status().disks.empty()) return {};
   Json disks = Json::array();
-  for (const auto& disk : node.told->message.disks) {
+  for (const auto& disk : node.status().disks) {
     Json json = Json::object();
     json.set("directory", std::string(disk.directory)).set("bytes", disk.total_bytes);
     json.set("inodes", disk.total_inodes > 0 ? Json(disk.total_inodes) : Json());
@@ -198,7 +189,7 @@ Json disks_json(const NodeReport& node) {
 Json limits_json(const NodeReport& node) {
   if (node.told == nullptr) return {};
   Json limits = Json::array();
-  for (const auto& limit : node.told->message.limits) {
+  for (const auto& limit : node.status().limits) {
     Json json = Json::object();
     json.set("limit", std::string(limit.name)).set("used", limit.used).set("maximum", limit.maximum);
     json.set("rejecting", limit.rejecting)
@@ -214,8 +205,7 @@ bool may_be_stopped(const Health& health, std::int32_t node) {
 
 Json listener_certificates_json(const NodeReport& node) {
   Json certificates = Json::array();
-  if (node.told == nullptr) return certificates;
-  for (const auto& own : node.told->message.listener_certificates)
+  for (const auto& own : node.status().listener_certificates)
     certificates.push(Json::object().set("listener", std::string(own.listener)).set("end_ms", own.end_ms));
   return certificates;
 }
@@ -227,17 +217,17 @@ Json status_json(const Health& health) {
     Json json = Json::object();
     json.set("id", node.id).set("host", node.address.substr(0, colon));
     json.set("port", std::stol(node.address.substr(colon + 1))).set("answers", node.answered());
-    json.set("controller", node.id == health.report.controller).set("uptime_ms", node.uptime_ms);
-    json.set("version", node.version).set("groups_led", health.report.groups_led(node.id));
-    json.set("disk_bytes", json_or_null(node.disk_bytes))
-        .set("disk_free_bytes", json_or_null(node.disk_free_bytes));
+    json.set("controller", node.id == health.report.controller).set("uptime_ms", node.status().uptime_ms);
+    json.set("version", node.status().version).set("groups_led", health.report.groups_led(node.id));
+    json.set("disk_bytes", json_or_null(node.status().disk_bytes))
+        .set("disk_free_bytes", json_or_null(node.status().disk_free_bytes));
     json.set("disks", disks_json(node)).set("may_be_stopped", may_be_stopped(health, node.id));
-    const std::int64_t end = node.told == nullptr ? 0 : node.told->message.certificate_end_ms;
+    const std::int64_t end = node.status().certificate_end_ms;
     json.set("certificate_end_ms", end == 0 ? Json() : Json(end));
     json.set("listener_certificates", listener_certificates_json(node));
-    json.set("open_addresses", node.told == nullptr ? Json() : Json(node.told->message.open_addresses));
+    json.set("open_addresses", node.told == nullptr ? Json() : Json(node.status().open_addresses));
     json.set("io_backend",
-             node.told == nullptr ? Json() : Json(node.told->message.uses_epoll ? "epoll" : "io_uring"));
+             node.told == nullptr ? Json() : Json(node.status().uses_epoll ? "epoll" : "io_uring"));
     json.set("near_limits", limits_json(node));
     nodes.push(std::move(json));
   }
@@ -245,17 +235,13 @@ Json status_json(const Health& health) {
   for (const auto* list : {&health.told.unhealthy, &health.told.degraded}) {
     for (const std::string& text : *list) failure.push(text);
   }
-  Json notes = Json::array();
-  for (const std::string& text : health.told.notes) notes.push(text);
-  Json to_spare = Json::array();
-  for (const std::int32_t node : health.told.may_stop) to_spare.push(node);
   Json canary = Json::object();
-  canary.set("groups", health.canary ? Json(health.canary->partitions.size()) : Json());
-  canary.set("committed", health.canary ? health.canary->committed() : 0);
+  canary.set("groups", health.canary.partitions.size());
+  canary.set("committed", health.canary.committed());
   Json json = Json::object();
   json.set("cluster_id", health.report.cluster_id).set("healthy", health.code() == kExitOk);
   json.set("health", health_name(health.code())).set("trouble", std::move(failure));
-  json.set("notes", std::move(notes)).set("may_be_stopped", std::move(to_spare));
+  json.set("notes", json_array(health.told.notes)).set("may_be_stopped", json_array(health.told.may_stop));
   json.set("canary", std::move(canary)).set("controller", health.report.controller);
   json.set("topics", json_or_null(health.report.topics));
   json.set("partitions", json_or_null(health.report.partitions));
@@ -285,12 +271,12 @@ std::string lags_text(const ClusterReport& report, const std::vector<Lag>& lags)
 
 // Describes the node's fullest file system.
 std::string disk_text(const NodeReport& node) {
-  if (node.disk_bytes <= 0) return "";
-  for (const auto& disk : node.told->message.disks) {
+  if (node.status().disk_bytes <= 0) return "";
+  for (const auto& disk : node.status().disks) {
     if (disk.total_inodes > 0 && disk.free_inodes == 0) return "no inodes";
   }
-  std::int64_t percent = node.disk_free_bytes * 100 / node.disk_bytes;
-  for (const auto& disk : node.told->message.disks)
+  std::int64_t percent = node.status().disk_free_bytes * 100 / node.status().disk_bytes;
+  for (const auto& disk : node.status().disks)
     percent = std::min(percent, disk.free_bytes * 100 / std::max<std::int64_t>(disk.total_bytes, 1));
   return fmt::format("{} %", percent);
 }
@@ -333,13 +319,10 @@ std::string status_text(const Health& health) {
   for (const auto* list : {&health.told.unhealthy, &health.told.degraded, &health.told.notes}) {
     for (const std::string& failure : *list) text += fmt::format("  - {}\n", failure);
   }
-  if (health.canary) {
-    double slowest = 0;
-    for (const auto& partition : health.canary->partitions)
-      slowest = std::max(slowest, partition.milliseconds);
-    text += fmt::format("A canary record was committed in {} of {} Raft groups (slowest: {:.1f} ms)\n",
-                        health.canary->committed(), health.canary->partitions.size(), slowest);
-  }
+  double slowest = 0;
+  for (const auto& partition : health.canary.partitions) slowest = std::max(slowest, partition.milliseconds);
+  text += fmt::format("A canary record was committed in {} of {} Raft groups (slowest: {:.1f} ms)\n",
+                      health.canary.committed(), health.canary.partitions.size(), slowest);
   if (report.nodes.size() >= kNodesThatSpareOne)
     text += client::capitalized(client::stops_text(health.told, report.nodes.size())) + "\n";
   text += report.topics < 0 ? "The topics are unknown because no reachable node has had contact with a "
@@ -359,9 +342,9 @@ std::string status_text(const Health& health) {
                {"ROLE", left}});
   for (const NodeReport& node : report.nodes) {
     nodes.add({std::to_string(node.id), node.address, node.answered() ? "up" : "UNREACHABLE",
-               node.answered() ? duration_text(node.uptime_ms) : "", node.version,
-               std::to_string(report.groups_led(node.id)), disk_text(node),
-               node.id == report.controller ? "controller" : ""},
+               node.answered() ? duration_text(node.status().uptime_ms) : "",
+               std::string(node.status().version), std::to_string(report.groups_led(node.id)),
+               disk_text(node), node.id == report.controller ? "controller" : ""},
               node.answered() ? Tone::plain : Tone::bad);
   }
   Table groups({{"RAFT GROUP", right},
@@ -379,7 +362,7 @@ std::string status_text(const Health& health) {
     }
     const GroupReport& lead = leader->groups[group];
     groups.add({std::to_string(group), std::to_string(leader->id), std::to_string(lead.term),
-                std::to_string(lead.commit), duration_text(lead.elected_ms) + " ago",
+                std::to_string(lead.commit_index), duration_text(lead.elected_ms) + " ago",
                 election_reason(report, group, *leader), lags_text(report, lags_of(report, group))});
   }
   return text + nodes.text() + "\n" + groups.text();

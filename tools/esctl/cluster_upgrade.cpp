@@ -48,7 +48,6 @@ bool all_nodes_connected(const wire::UpgradeResponse& response) {
 }
 
 // Prefers a node that runs the newest release, because an older one does not know the new feature level.
-// Release 0.1.0 closes the connection when it receives this request.
 Result<Response> ask_any(const Options& options, Deadline deadline) {
   std::vector<std::string> addresses = options.addresses();
   if (auto any = connect_any(addresses, deadline)) {
@@ -59,7 +58,6 @@ Result<Response> ask_any(const Options& options, Deadline deadline) {
   } else {
     return std::unexpected(any.error());
   }
-  bool closed = false;
   Result<Response> older = fail(Errc::closed, "no node responded");
   for (const std::string& address : addresses) {
     auto client = connect_to(address, std::min(deadline, Clock::now() + kUpgradeTimeout));
@@ -69,13 +67,9 @@ Result<Response> ask_any(const Options& options, Deadline deadline) {
       return std::unexpected(server_error("cannot read the feature levels", answer->message.error_code,
                                           answer->message.error_message));
     if (answer && is_from_newest_release(answer->message)) return answer;
-    closed = closed || (client && !answer && answer.error().code == Errc::closed);
     if (!older) older = std::move(answer);
   }
-  if (older || !closed) return older;
-  return fail(Errc::unsupported,
-              "the nodes run a release without feature levels. Upgrade them one at a time, then run this "
-              "command again");
+  return older;
 }
 
 // Repeats the request while a node is disconnected, because that node may be restarting with another release.
@@ -123,12 +117,10 @@ Json to_json(const wire::UpgradeResponse& answer) {
     json.set("id", node.node_id).set("level_max", node.level_max).set("seen_ms", node.seen_ms);
     nodes.push(std::move(json));
   }
-  Json brings = Json::array();
-  for (const auto& what : answer.brings) brings.push(std::string(what));
   Json json = Json::object();
   json.set("level", answer.level).set("level_max", answer.level_max);
   json.set("ready", can_follow(answer)).set("nodes", std::move(nodes));
-  return json.set("brings", std::move(brings));
+  return json.set("brings", json_array(answer.brings));
 }
 
 std::string nodes_to_upgrade(const wire::UpgradeResponse& response) {
@@ -173,7 +165,6 @@ void print_text(const wire::UpgradeResponse& answer) {
 Status cluster_upgrade(const Options& options, bool finalizes) {
   const Deadline deadline = options.deadline();
   auto answer = current_levels(options, deadline);
-  // A controller of an older release might not support the request.
   if (answer && finalizes && can_follow(answer->message)) answer = finalize(options, deadline);
   if (!answer) return std::unexpected(answer.error());
   const wire::UpgradeResponse& said = answer->message;

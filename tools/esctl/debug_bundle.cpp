@@ -136,9 +136,7 @@ Json bundle_manifest(const std::vector<NodeDiagnostics>& nodes, const std::tm& c
     const Json version = node.status ? Json(node.status->message.version) : Json();
     listed.push(Json::object().set("id", node.id).set("address", node.address).set("version", version));
     for (const auto& [reason, names] : node.missing) {
-      Json files = Json::array();
-      for (const std::string& name : names) files.push(name);
-      missing.push(Json::object().set("node", node.id).set("files", std::move(files)).set("reason", reason));
+      missing.push(Json::object().set("node", node.id).set("files", json_array(names)).set("reason", reason));
     }
   }
   Json json = Json::object();

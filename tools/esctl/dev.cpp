@@ -97,7 +97,7 @@ std::string nodes_text(const LocalCluster& cluster) {
   return table.text() + (console ? fmt::format("\nWeb console: {}\n", *console) : "");
 }
 
-Result<CanaryResult> commit_in_all_raft_groups(const LocalCluster& cluster, Deadline deadline) {
+CanaryResult commit_in_all_raft_groups(const LocalCluster& cluster, Deadline deadline) {
   return commit_canary(cluster.admin_addresses(), cluster.default_raft_groups(), deadline,
                        RaftGroupCount::as_reported);
 }
@@ -153,14 +153,14 @@ Result<std::size_t> wait_until_ready(const LocalCluster& cluster, Deadline deadl
     // Short, so that the end of a node is noticed; long enough for an election.
     const auto slice = std::min(deadline, Clock::now() + milliseconds(500));
     const auto canary = commit_in_all_raft_groups(cluster, slice);
-    if (canary && canary->all()) {
+    if (canary.all()) {
       const auto answered = all_respond(cluster, slice);
-      if (answered) return canary->partitions.size();
+      if (answered) return canary.partitions.size();
       failure = answered.error().message;
       std::this_thread::sleep_for(milliseconds(5));
       continue;
     }
-    failure = canary ? canary->first_error() : canary.error().message;
+    failure = canary.first_error();
   }
   return fail(Errc::timeout,
               fmt::format("not all Raft groups committed a canary record in time ({}). The nodes are still "

@@ -92,7 +92,7 @@ std::optional<double> days_left(const NodeReport& node, const std::vector<TopicD
     growths.push_back(
         {topic.growth.bytes * share, topic.growth.bytes_per_day * share, topic.growth.bytes_max * share});
   }
-  return days_until_full(growths, static_cast<double>(node.disk_free_bytes));
+  return days_until_full(growths, static_cast<double>(node.status().disk_free_bytes));
 }
 
 struct Retention {
@@ -199,18 +199,18 @@ std::string when_full(const std::optional<double>& days) {
 
 // The file system of the write-ahead logs, when it is another one than that of the data.
 std::span<const wire::NodeStatusResponse::Disk> disks_of_logs(const NodeReport& node) {
-  if (node.told == nullptr || node.told->message.disks.empty()) return {};
-  return node.told->message.disks.subspan(1);
+  if (node.status().disks.empty()) return {};
+  return node.status().disks.subspan(1);
 }
 
 Json disk_json(const ClusterReport& report, const std::vector<TopicDisk>& topics, const StoredBytes& stored) {
   Json nodes = Json::array();
   for (const NodeReport& node : report.nodes) {
-    const bool known = node.disk_bytes > 0;
+    const bool known = node.status().disk_bytes > 0;
     const auto days = known ? days_left(node, topics, stored) : std::optional<double>();
     Json json = Json::object();
-    json.set("node", node.id).set("disk_bytes", known ? Json(node.disk_bytes) : Json());
-    json.set("free_bytes", known ? Json(node.disk_free_bytes) : Json());
+    json.set("node", node.id).set("disk_bytes", known ? Json(node.status().disk_bytes) : Json());
+    json.set("free_bytes", known ? Json(node.status().disk_free_bytes) : Json());
     const auto logs = disks_of_logs(node);
     json.set("log_disk_bytes", logs.empty() ? Json() : Json(logs[0].total_bytes));
     json.set("log_free_bytes", logs.empty() ? Json() : Json(logs[0].free_bytes));
@@ -230,15 +230,14 @@ std::string disk_text(const ClusterReport& report, const std::vector<TopicDisk>&
   using enum Table::Align;
   Table nodes({{"NODE", right}, {"DISK", right}, {"FREE", right}, {"FULL", left}});
   for (const NodeReport& node : report.nodes) {
-    if (node.disk_bytes <= 0) {
-      nodes.add({std::to_string(node.id), "?", "?",
-                 node.answered() ? "not reported by this node's release" : "UNREACHABLE"});
+    if (node.status().disk_bytes <= 0) {
+      nodes.add({std::to_string(node.id), "?", "?", node.answered() ? "unknown" : "UNREACHABLE"});
       continue;
     }
     const auto days = days_left(node, topics, stored);
     const Tone tone = !days || *days > 30 ? Tone::plain : *days > 7 ? Tone::doubtful : Tone::bad;
-    nodes.add({std::to_string(node.id), size_text(node.disk_bytes), size_text(node.disk_free_bytes),
-               when_full(days)},
+    nodes.add({std::to_string(node.id), size_text(node.status().disk_bytes),
+               size_text(node.status().disk_free_bytes), when_full(days)},
               tone);
     for (const auto& disk : disks_of_logs(node)) {
       nodes.add({"", size_text(disk.total_bytes), size_text(disk.free_bytes),

@@ -221,8 +221,7 @@ Result<ExitCode> run_drill(const Options& options, const DrillOptions& drill) {
                 "up --dir DIR");
   const auto stamp = std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1);
   DrillTopic topic(cluster->kafka_addresses(), fmt::format("esctl-drill-{}", stamp));
-  const RequestedTopic requested{
-      .name = topic.name(), .partitions = static_cast<std::int32_t>(*raft_groups), .configs = {}};
+  const RequestedTopic requested{.name = topic.name(), .partitions = static_cast<std::int32_t>(*raft_groups)};
   const auto created = ensure_topic(cluster->kafka_addresses(), requested, options.deadline());
   if (!created) return std::unexpected(created.error());
 

@@ -95,11 +95,6 @@ void DrillWriter::send_one() {
   sequence_ += kEventsPerBatch;
 }
 
-std::size_t DrillWriter::ack_count() const {
-  const std::lock_guard lock(mutex_);
-  return acks_.size();
-}
-
 bool DrillWriter::acknowledged_after(Clock::time_point since, Deadline deadline) const {
   while (true) {
     {

@@ -39,7 +39,6 @@ class DrillWriter {
   void stop();
   // Returns the node that sent the latest acknowledgment, or -1 if there is none yet.
   [[nodiscard]] std::int32_t leader() const { return leader_.load(std::memory_order_relaxed); }
-  [[nodiscard]] std::size_t ack_count() const;
   // Waits for the acknowledgment of a batch that was sent after `since`. Returns false on a timeout.
   [[nodiscard]] bool acknowledged_after(std::chrono::steady_clock::time_point since, Deadline deadline) const;
   // Returns the longest gap between acknowledgments that ended after `since`.

@@ -68,11 +68,7 @@ Json members_json(const DescribedGroup& group) {
   Json members = Json::array();
   for (const DescribedMember& member : group.members) {
     Json topics = Json::object();
-    for (const auto& [topic, partitions] : member.assignment) {
-      Json numbers = Json::array();
-      for (const std::int32_t partition : partitions) numbers.push(partition);
-      topics.set(topic, numbers);
-    }
+    for (const auto& [topic, partitions] : member.assignment) topics.set(topic, json_array(partitions));
     Json json = Json::object();
     json.set("member", member.id);
     json.set("instance", member.instance ? Json(*member.instance) : Json());

@@ -34,8 +34,7 @@ Result<Reply<wire::ConsumerGroupHeartbeatResponse>> send_heartbeat(Session& sess
   if (!code) return std::unexpected(code.error());
   if (*code == ErrorCode::unsupported_version)
     return fail(Errc::unsupported,
-                "--group needs feature level 2 or higher. To see the cluster's feature level, run esctl "
-                "cluster upgrade");
+                "--group needs a server with the consumer protocol of KIP-848 (ConsumerGroupHeartbeat)");
   return response;
 }
 

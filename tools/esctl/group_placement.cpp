@@ -18,7 +18,7 @@ std::string placement_digest(const ClusterReport& report) {
   return digest;
 }
 
-std::string ids_text(const NodeIds& nodes) {
+std::string ids_text(std::span<const std::int32_t> nodes) {
   return fmt::format("{}", fmt::join(nodes, ","));
 }
 
@@ -43,14 +43,14 @@ Json placement_json(const GroupPlacement& placement) {
   for (const auto& [node, bytes] : placement.copies)
     copies.push(Json::object().set("node", node).set("bytes", json_or_null(bytes)));
   Json json = Json::object();
-  json.set("group", placement.group).set("nodes", json_numbers(placement.nodes));
+  json.set("group", placement.group).set("nodes", json_array(placement.nodes));
   json.set("on_all_nodes", placement.on_all_nodes).set("leader", json_or_null(placement.leader));
-  json.set("voters", json_numbers(placement.voters)).set("partitions", json_or_null(placement.partitions));
+  json.set("voters", json_array(placement.voters)).set("partitions", json_or_null(placement.partitions));
   json.set("bytes", json_or_null(placement.bytes)).set("moving", placement.moving());
   json.set("splitting_from", json_or_null(placement.split_from));
   json.set("reason", placement.reason.empty() ? Json() : Json(placement.reason));
   json.set("remaining_ms", json_or_null(placement.remaining_ms()));
-  return json.set("former_nodes", json_numbers(placement.former)).set("copies", std::move(copies));
+  return json.set("former_nodes", json_array(placement.former)).set("copies", std::move(copies));
 }
 
 }  // namespace esc::esctl

@@ -16,7 +16,7 @@ using client::NodeIds;
 [[nodiscard]] std::vector<GroupPlacement> placements_of(const ClusterReport& report);
 // Returns a text that changes whenever a move or a split advances.
 [[nodiscard]] std::string placement_digest(const ClusterReport& report);
-[[nodiscard]] std::string ids_text(const NodeIds& nodes);
+[[nodiscard]] std::string ids_text(std::span<const std::int32_t> nodes);
 [[nodiscard]] std::string progress_text(const GroupPlacement& placement);
 [[nodiscard]] Json placement_json(const GroupPlacement& placement);
 

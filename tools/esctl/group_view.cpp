@@ -2,17 +2,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
-#include <set>
 
 #include "commands.h"
 #include "descriptions.h"
 #include "esc/base/moment.h"
-#include "esc/wire/api/list_offsets.h"
 #include "group_client.h"
 #include "group_members.h"
 #include "json.h"
-#include "offsets_client.h"
 #include "outcome.h"
 #include "table.h"
 
@@ -64,12 +60,11 @@ bool is_uncommitted(const PartitionLag& lag) {
   return lag.committed_offset < 0;
 }
 
-Json group_lag_json(const std::string& group, const wire::GroupLagResponse& lag,
-                    const std::vector<PartitionLag>& all) {
-  const LagTotals totals = total_of(all);
+Json group_lag_json(const std::string& group, const wire::GroupLagResponse& lag) {
+  const LagTotals totals = total_of(lag.partitions);
   Json partitions = Json::array();
   Json uncommitted = Json::array();
-  for (const PartitionLag& each : all) {
+  for (const PartitionLag& each : lag.partitions) {
     if (is_uncommitted(each)) {
       uncommitted.push(uncommitted_json(each));
     } else {
@@ -83,7 +78,7 @@ Json group_lag_json(const std::string& group, const wire::GroupLagResponse& lag,
   return json;
 }
 
-std::string group_lag_text(const std::string& group, const std::vector<PartitionLag>& all) {
+std::string group_lag_text(const std::string& group, wire::Array<PartitionLag> all) {
   if (all.empty())
     return fmt::format("Consumer group {} has no committed offsets and no assigned partitions.\n",
                        shown(group));
@@ -106,46 +101,6 @@ std::string group_lag_text(const std::string& group, const std::vector<Partition
     text += fmt::format("Partitions without a committed offset: {}. All their records count as lag.\n",
                         uncommitted);
   return text;
-}
-
-// The partitions of the response, and the assigned partitions that it lacks: nodes up to release 0.2.0 report
-// only those with a committed offset. The result refers to `group` and `lag`.
-Result<std::vector<PartitionLag>> all_partitions(Session& session, const DescribedGroup& group,
-                                                 const wire::GroupLagResponse& lag) {
-  std::vector<PartitionLag> all(lag.partitions.begin(), lag.partitions.end());
-  if (group.protocol_type != "consumer") return all;
-  std::map<std::string_view, std::set<std::int32_t>> missing;
-  for (const DescribedMember& member : group.members) {
-    for (const auto& [topic, partitions] : member.assignment)
-      missing[topic].insert(partitions.begin(), partitions.end());
-  }
-  for (const PartitionLag& each : all) missing[each.topic].erase(each.partition_index);
-  std::vector<std::string> topics;
-  for (const auto& [topic, partitions] : missing) {
-    if (!partitions.empty()) topics.emplace_back(topic);
-  }
-  if (topics.empty()) return all;
-  const auto metadata = session.metadata(topics);
-  if (!metadata) return std::unexpected(metadata.error());
-  const TopicMaps leaders = leaders_in(metadata->message);
-  const TopicOffsets firsts = offsets_at(session, leaders, wire::kEarliestTimestamp);
-  const TopicOffsets ends = offsets_at(session, leaders, wire::kLatestTimestamp);
-  for (const auto& [topic, partitions] : missing) {
-    const auto found = ends.find(std::string(topic));
-    if (found == ends.end()) continue;  // deleted meanwhile
-    for (const std::int32_t partition : partitions) {
-      const auto index = static_cast<std::size_t>(partition);
-      if (index >= found->second.size()) continue;
-      PartitionLag& added = all.emplace_back(PartitionLag{.topic = topic, .partition_index = partition});
-      const auto& first = firsts.at(found->first)[index];
-      const auto& end = found->second[index];
-      if (!first || !end) continue;
-      added.log_start_offset = first->offset;
-      added.log_end_offset = end->offset;
-      added.lag_events = end->offset - first->offset;
-    }
-  }
-  return all;
 }
 
 Json group_description_json(const std::string& group, const DescribedGroup& found,
@@ -190,12 +145,10 @@ Status add_group_details(Session& session, const std::string& group, GroupDetail
     }
     return {};
   }
-  const auto all = all_partitions(session, *found, lag->message);
-  if (!all) return std::unexpected(all.error());
   if (out.is_json()) {
-    out.add_json(group_lag_json(group, lag->message, *all));
+    out.add_json(group_lag_json(group, lag->message));
   } else {
-    out.add_text(group_lag_text(group, *all));
+    out.add_text(group_lag_text(group, lag->message.partitions));
   }
   return {};
 }

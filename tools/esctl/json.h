@@ -3,7 +3,6 @@
 
 #include <concepts>
 #include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -64,9 +63,9 @@ class Json {
   return value < 0 ? Json() : Json(value);
 }
 
-[[nodiscard]] inline Json json_numbers(std::span<const std::int32_t> numbers) {
+[[nodiscard]] Json json_array(const auto& items) {
   Json json = Json::array();
-  for (const std::int32_t number : numbers) json.push(number);
+  for (const auto& item : items) json.push(item);
   return json;
 }
 

@@ -129,10 +129,8 @@ Status topic_lead(const Options& options, const TopicLeadOptions& lead) {
   if (Status status = elect(*client, &topic, options.timeout_ms() / 2); !status) return status;
   progress.say("");
   if (options.output == Output::json) {
-    Json partitions = Json::array();
-    for (const std::int32_t index : wanted->partitions) partitions.push(index);
     Json json = Json::object();
-    json.set("topic", lead.topic).set("leader", lead.node).set("partitions", std::move(partitions));
+    json.set("topic", lead.topic).set("leader", lead.node).set("partitions", json_array(wanted->partitions));
     fmt::print("{}\n", json.text());
   } else {
     fmt::print("Node {} leads {} partition{} of {}, and all other partitions in the same Raft groups.\n",

@@ -28,12 +28,6 @@ std::vector<wire::String> mirror_pattern_views(const NamePatterns& patterns) {
   return {patterns.begin(), patterns.end()};
 }
 
-Json mirror_names_json(const std::vector<std::string>& names) {
-  Json json = Json::array();
-  for (const std::string& name : names) json.push(name);
-  return json;
-}
-
 // Returns "2 topics: a, b", and abbreviates a long list.
 std::string mirror_topics_text(const std::vector<std::string>& names) {
   std::string text = counted(names.size(), "topic");
@@ -202,7 +196,7 @@ void print_created_mirror(const Options& options, const MirrorCreateOptions& wan
   if (options.output == Output::json) {
     Json json = Json::object();
     json.set("name", wanted.name).set("source", wanted.source).set("source_cluster_id", source.cluster_id);
-    fmt::print("{}\n", json.set("topics", mirror_names_json(topics)).text());
+    fmt::print("{}\n", json.set("topics", json_array(topics)).text());
     return;
   }
   fmt::print("Mirror {} follows cluster {} at {}.\nThe mirror sees {}.\n", shown(wanted.name),
@@ -226,7 +220,7 @@ Json mirror_status_json(const wire::MirrorDefinition& mirror, const MirrorSummar
   Json problems = Json::array();
   for (const MirrorSummary::Problem& each : summary.problems) {
     Json problem = Json::object();
-    problem.set("topic", each.topic).set("partitions", json_numbers(each.partitions));
+    problem.set("topic", each.topic).set("partitions", json_array(each.partitions));
     problems.push(problem.set("stopped", each.stopped).set("message", each.message).set("node", each.node));
   }
   Json source_errors = Json::array();
@@ -244,11 +238,11 @@ Json mirror_status_json(const wire::MirrorDefinition& mirror, const MirrorSummar
   json.set("complete_at_ms", json_or_null(summary.complete_at_ms))
       .set("round_held_by", summary.round_held_by);
   json.set("not_copied", mirror_obstacles_json(summary.not_copied));
-  json.set("security_problems", mirror_names_json(summary.security_problems));
-  json.set("written_topics", mirror_names_json(summary.written_topics));
+  json.set("security_problems", json_array(summary.security_problems));
+  json.set("written_topics", json_array(summary.written_topics));
   json.set("acls", mirror.copies_acls).set("users", mirror.copies_users).set("reverse", mirror.reverse);
   json.set("bytes_per_second", mirror.bytes_per_second).set("delete_delay_ms", mirror.delete_delay_ms);
-  return json.set("setting_notes", mirror_names_json(summary.setting_notes));
+  return json.set("setting_notes", json_array(summary.setting_notes));
 }
 
 void print_mirror_topics(const MirrorSummary& summary) {
@@ -389,8 +383,7 @@ void print_mirror_promotion(const Options& options, const MirrorPromoteOptions& 
     json.set("name", wanted.name)
         .set("promoted", promoted)
         .set("obstacles", mirror_obstacles_json(promotion.obstacles));
-    fmt::print("{}\n",
-               json.set("topics", mirror_names_json(promotion.topics)).set("gap", promotion.gap).text());
+    fmt::print("{}\n", json.set("topics", json_array(promotion.topics)).set("gap", promotion.gap).text());
     return;
   }
   if (!promotion.obstacles.empty()) {

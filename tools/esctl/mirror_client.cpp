@@ -102,15 +102,8 @@ auto MirrorClient::retry(const Attempt& attempt) {
 }
 
 Result<Reply<wire::DescribeMirrorsResponse>> MirrorClient::describe() {
-  int closed = 0;
   return retry([&](Client& node) -> Result<Reply<wire::DescribeMirrorsResponse>> {
     auto reply = node.call<wire::DescribeMirrorsResponse>(wire::DescribeMirrorsRequest{});
-    // A server closes the connection when it receives an unknown request.
-    if (!reply && reply.error().code == Errc::closed) ++closed;
-    if (closed == 3)
-      return fail(Errc::unsupported, fmt::format("{} closes the connection, probably because its release has "
-                                                 "no mirrors. See esctl cluster upgrade",
-                                                 shown(node.address())));
     if (!reply || reply->message.error_code == wire::ErrorCode::none) return reply;
     return std::unexpected(server_error("cannot list the mirrors", reply->message.error_code, ""));
   });

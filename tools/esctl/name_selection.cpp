@@ -58,10 +58,7 @@ std::vector<std::vector<std::string>> in_parts(const std::vector<std::string>& n
 
 void print_matches(const std::vector<std::string>& names, const std::string& what, bool as_json) {
   if (as_json) {
-    Json matched = Json::array();
-    for (const std::string& name : names) matched.push(name);
-    fmt::print("{}\n",
-               Json::object().set("deleted", Json::array()).set("matched", std::move(matched)).text());
+    fmt::print("{}\n", Json::object().set("deleted", Json::array()).set("matched", json_array(names)).text());
     return;
   }
   for (const std::string& name : names) fmt::print("{}\n", shown(name));

@@ -2,12 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <thread>
 
 #include "cluster_client.h"
 #include "commands.h"
+#include "esc/base/host_port.h"
 #include "esc/client/remedy.h"
 #include "esc/wire/api/alter_nodes.h"
 #include "esc/wire/api/describe_nodes.h"
@@ -26,21 +26,6 @@ using Request = wire::AlterNodesRequest;
 
 constexpr auto kLookEvery = std::chrono::milliseconds(100);
 constexpr auto kAlterTimeout = std::chrono::seconds(3);  // of one attempt, elections included
-
-struct Address {
-  std::string host;
-  std::int32_t port = 0;
-};
-
-// The command line has been checked: HOST:PORT.
-Address parse_address(const std::string& text) {
-  const auto colon = text.rfind(':');
-  Address address{.host = text.substr(0, colon), .port = 0};
-  std::from_chars(text.data() + colon + 1, text.data() + text.size(), address.port);
-  if (address.host.size() > 2 && address.host.front() == '[' && address.host.back() == ']')
-    address.host = address.host.substr(1, address.host.size() - 2);
-  return address;
-}
 
 // At the controller, which may be moving.
 Status alter(const Options& options, const std::string& what, const Request& request) {
@@ -74,7 +59,7 @@ struct Listed {
   [[nodiscard]] bool has_joined() const { return votes == placed && (placed > 0 || has_catalog); }
 };
 
-bool names(const std::vector<std::int32_t>& members, std::int32_t node) {
+bool names(wire::Array<std::int32_t> members, std::int32_t node) {
   return std::ranges::find(members, node) != members.end();
 }
 
@@ -85,8 +70,8 @@ void count_groups(const ClusterReport& report, Listed& listed) {
     const NodeReport* const reporter = leader != nullptr ? leader : report.newest_of(group);
     if (reporter == nullptr) continue;
     const GroupReport& told = reporter->groups[group];
-    listed.placed +=
-        told.is_placed_on(listed.node.node_id) || names(told.voters, listed.node.node_id) ? 1 : 0;
+    const bool is_placed = told.placed_nodes.empty() || names(told.placed_nodes, listed.node.node_id);
+    listed.placed += is_placed || names(told.voters, listed.node.node_id) ? 1 : 0;
     listed.votes += names(told.voters, listed.node.node_id) ? 1 : 0;
     listed.learns += names(told.learners, listed.node.node_id) ? 1 : 0;
     listed.leads += leader != nullptr && leader->id == listed.node.node_id ? 1 : 0;
@@ -201,8 +186,9 @@ Status node_list(const Options& options) {
 }
 
 Status node_add(const Options& options, const NodeAddOptions& node) {
-  const Address clients = parse_address(node.kafka);
-  const Address peers = parse_address(node.peer);
+  // The command line parser has validated both addresses.
+  const HostPort clients = split_host_port(node.kafka).value();
+  const HostPort peers = split_host_port(node.peer).value();
   const Request request{.action = Request::kAdd,
                         .node_id = node.id,
                         .host = clients.host,

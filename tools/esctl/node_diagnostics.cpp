@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "esc/base/wall_clock.h"
+#include "esc/catalog/node_settings.h"
 #include "esc/client/latency_json.h"
 #include "esc/client/transactions.h"
 #include "esc/wire/api/describe_configs.h"
@@ -38,7 +39,9 @@ class DiagnosticsCollector {
     if (!is_connected()) return note("*", first);
     add_status(std::move(first));
     (void)add_response<wire::DescribeNodesResponse>("nodes.json", wire::DescribeNodesRequest{});
-    add_settings();
+    // The response omits the values of secrets.
+    add("settings.json", fetch_section(section::kSettings),
+        [](const auto& status) { return message_json(status.settings); });
     add_document("server.log", section::kServerLog);
     add_document("metrics.txt", section::kMetrics);
     add_document("history.json", section::kHistory);
@@ -64,10 +67,7 @@ class DiagnosticsCollector {
  private:
   static constexpr std::size_t kTopicsPerRequest = 200;
   static constexpr std::size_t kRequestsInFlight = 32;
-  // Kafka's numbers of two resource types and of a setting's source.
-  static constexpr std::int8_t kTopicType = 2;
-  static constexpr std::int8_t kBrokerType = 4;
-  static constexpr std::int8_t kTopicSource = 1;
+  static constexpr std::int8_t kTopicSource = 1;  // Kafka's number of this source of a setting
 
   // The items of a JSON array, and the first error that the node has reported for one of them.
   struct Items {
@@ -154,9 +154,7 @@ class DiagnosticsCollector {
       return fail(Errc::invalid_argument,
                   "permission denied. Authenticate as an administrator, or use --socket on the node");
     if (const Status served = status_of(status.error_code); !served) return std::unexpected(served.error());
-    if (status.sections != bit)
-      return fail(Errc::unsupported,
-                  "the node runs an earlier release. Use journalctl -u escd and /metrics on its machine");
+    if (status.sections != bit) return fail(Errc::corruption, "the response does not include the section");
     return reply;
   }
 
@@ -189,24 +187,6 @@ class DiagnosticsCollector {
     });
   }
 
-  // Neither response has the value of a secret.
-  void add_settings() {
-    const char* const file = "settings.json";
-    const auto reply = fetch_section(section::kSettings);
-    if (reply || reply.error().code != Errc::unsupported)
-      return add(file, reply, [](const auto& status) { return message_json(status.settings); });
-    const std::string name = std::to_string(node_.id);
-    const wire::DescribeConfigsRequest::Resource resource{.resource_type = kBrokerType,
-                                                          .resource_name = name};
-    const auto configs =
-        call<wire::DescribeConfigsResponse>(wire::DescribeConfigsRequest{.resources = {&resource, 1}});
-    if (!configs) return note(file, configs);
-    for (const auto& result : configs->message.results) {
-      note(file, status_of(result.error_code));
-      node_.files[file] = message_json(result.configs) + "\n";
-    }
-  }
-
   Status open_transactions(const wire::ListTransactionsResponse& list, Items& items) {
     std::vector<wire::String> open;
     for (const auto& each : list.transaction_states) {
@@ -228,7 +208,8 @@ class DiagnosticsCollector {
     for (auto rest = list.topics; !rest.empty();) {
       std::vector<wire::DescribeConfigsRequest::Resource> topics;
       for (const auto& topic : take(rest, kTopicsPerRequest))
-        topics.push_back({.resource_type = kTopicType, .resource_name = topic.name.value_or("")});
+        topics.push_back(
+            {.resource_type = catalog::kResourceTopic, .resource_name = topic.name.value_or("")});
       const auto reply =
           call<wire::DescribeConfigsResponse>(wire::DescribeConfigsRequest{.resources = topics});
       if (!reply) return std::unexpected(reply.error());

@@ -25,33 +25,6 @@ constexpr std::int8_t kReplicating = 1;             // raft::ProgressState::repl
 constexpr std::int64_t kHealthyEntriesBehind = 16;  // what is under way in a drill
 constexpr std::int64_t kHealthyContactMs = 1000;
 
-GroupReport group_report(const wire::NodeStatusResponse::Group& group) {
-  GroupReport report{.role = group.role,
-                     .serving = group.serving,
-                     .term = group.term,
-                     .leader = group.leader_id,
-                     .commit = group.commit_index,
-                     .last = group.last_index,
-                     .durable = group.durable_index,
-                     .applied = group.applied_index,
-                     .records = group.records,
-                     .elected_ms = group.elected_ms,
-                     .previous_leader = group.previous_leader_id,
-                     .preferred_leader = group.preferred_leader_id,
-                     .peers = {},
-                     .voters = {group.voters.begin(), group.voters.end()},
-                     .learners = {group.learners.begin(), group.learners.end()},
-                     .started = group.has_started(),
-                     .absent = group.absent,
-                     .placed_nodes = {group.placed_nodes.begin(), group.placed_nodes.end()},
-                     .stored_bytes = group.stored_bytes,
-                     .topic_partitions = group.topic_partitions};
-  for (const auto& peer : group.peers)
-    report.peers.push_back({peer.node_id, peer.state, peer.match_index, peer.last_contact_ms, peer.behind_ms,
-                            peer.position_known()});
-  return report;
-}
-
 using Partitions = std::set<std::pair<std::string, std::int32_t>>;
 
 Partitions without_leader(const wire::MetadataResponse& metadata) {
@@ -91,13 +64,13 @@ void count_hidden_topics(ClusterReport& report, std::int32_t asked) {
   const bool any_node = report.topics < 0;
   for (const NodeReport& node : report.nodes) {
     if (!any_node && node.id != asked) continue;
-    if (node.told == nullptr || node.told->message.topics <= report.topics) continue;
+    if (node.status().topics <= report.topics) continue;
     report.topics = node.told->message.topics;
     report.partitions = report.without_leader = 0;
     for (const auto& group : node.told->message.groups) {
       const auto index = static_cast<std::size_t>(group.group_id);
       const bool led = std::ranges::any_of(report.nodes, [index](const NodeReport& each) {
-        return index < each.groups.size() && each.groups[index].leader >= 0;
+        return index < each.groups.size() && each.groups[index].leader_id >= 0;
       });
       report.partitions += group.topic_partitions;
       if (!led) report.without_leader += group.topic_partitions;
@@ -144,7 +117,7 @@ Result<Reported> ask_for_report(Client& client, Deadline deadline) {
   std::vector<std::future<NodeReport>> running;
   for (const auto& node : nodes->message.nodes) {
     running.push_back(std::async(std::launch::async, &report_node, node.node_id,
-                                 client::address_text(node.host, node.port), deadline));
+                                 client::address_text(node.host, node.port), deadline, ClusterAccess()));
   }
   for (auto& each : running) report.nodes.push_back(each.get());
   std::ranges::sort(report.nodes, {}, &NodeReport::id);
@@ -165,9 +138,9 @@ bool lists_node(Client& client, std::int32_t node) {
 }
 
 NodeReport query_node(std::int32_t id, const std::string& address, const wire::NodeStatusRequest& request,
-                      Deadline deadline) {
+                      Deadline deadline, ClusterAccess access = {}) {
   NodeReport node{.id = id, .address = address};
-  auto client = connect_to(address, deadline);
+  auto client = connect_to(address, deadline, access);
   if (!client) {
     node.failure = client.error().message;
     return node;
@@ -178,24 +151,15 @@ NodeReport query_node(std::int32_t id, const std::string& address, const wire::N
     return node;
   }
   node.heard_ms = wall_ms();
-  node.version = reply->message.version;
-  node.uptime_ms = reply->message.uptime_ms;
-  node.log_writes = reply->message.log_writes;
-  node.log_write_us = reply->message.log_write_us;
-  node.produces = reply->message.produces;
-  node.produce_us = reply->message.produce_us;
-  node.disk_bytes = reply->message.disk_bytes;
-  node.disk_free_bytes = reply->message.disk_free_bytes;
-  node.cluster_groups = reply->message.cluster_groups;
-  for (const auto& group : reply->message.groups) node.groups.push_back(group_report(group));
+  node.groups = reply->message.groups;
   node.told = std::make_shared<const Reply<wire::NodeStatusResponse>>(std::move(*reply));
   return node;
 }
 
 }  // namespace
 
-NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline) {
-  return query_node(id, address, {}, std::min(deadline, Clock::now() + kNodeTimeout));
+NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline, ClusterAccess access) {
+  return query_node(id, address, {}, std::min(deadline, Clock::now() + kNodeTimeout), access);
 }
 
 std::vector<NodeReport> query_nodes(const ClusterReport& cluster, const wire::NodeStatusRequest& request,
@@ -212,19 +176,13 @@ std::vector<NodeReport> query_nodes(const ClusterReport& cluster, const wire::No
 }
 
 std::size_t ClusterReport::groups() const {
-  std::size_t count = 0;
-  for (const NodeReport& node : nodes) {
-    std::size_t begun = node.groups.size();
-    while (begun > 0 && !node.groups[begun - 1].started) --begun;
-    count = std::max(count, begun);
-  }
-  return count;
+  return client::started_groups(responses_of(nodes));
 }
 
 std::size_t ClusterReport::groups_wanted() const {
   std::size_t count = groups();
   for (const NodeReport& node : nodes)
-    count = std::max(count, static_cast<std::size_t>(std::max(node.cluster_groups, 0)));
+    count = std::max(count, static_cast<std::size_t>(std::max(node.status().cluster_groups, 0)));
   return count;
 }
 
@@ -239,7 +197,7 @@ std::string ClusterReport::groups_to_do() const {
     return fmt::format("All nodes have opened {} Raft groups. The new Raft groups are starting.", wanted);
   return fmt::format(
       "{} of {} Raft groups cannot start until every node has opened them. Check that node{} {} {} up, and "
-      "look for raft_groups_not_opened in the server log. A node of release 0.3.0 or older needs a restart.",
+      "look for raft_groups_not_opened in the server log.",
       wanted - groups(), wanted, lacking.size() == 1 ? "" : "s", fmt::join(lacking, ", "),
       lacking.size() == 1 ? "is" : "are");
 }
@@ -253,20 +211,22 @@ std::int64_t ClusterReport::groups_led(std::int32_t node) const {
   return count;
 }
 
+const wire::NodeStatusResponse* ClusterReport::controller_status() const {
+  return client::leader_status(responses_of(nodes), 0);
+}
+
 const NodeReport* ClusterReport::leader_of(std::size_t group) const {
-  const NodeReport* leader = nullptr;
-  for (const NodeReport& node : nodes) {
-    if (group >= node.groups.size() || node.groups[group].leader != node.id) continue;
-    if (leader == nullptr || node.groups[group].term > leader->groups[group].term) leader = &node;
-  }
-  return leader;
+  const wire::NodeStatusResponse* const leader = client::leader_status(responses_of(nodes), group);
+  const auto found = std::ranges::find(nodes, leader, [](const NodeReport& node) { return &node.status(); });
+  return found == nodes.end() ? nullptr : &*found;
 }
 
 const NodeReport* ClusterReport::newest_of(std::size_t group) const {
   const NodeReport* newest = nullptr;
   for (const NodeReport& node : nodes) {
-    if (group >= node.groups.size() || !node.groups[group].started || node.groups[group].absent) continue;
-    if (newest == nullptr || node.groups[group].last > newest->groups[group].last) newest = &node;
+    if (group >= node.groups.size() || !node.groups[group].has_started() || node.groups[group].absent)
+      continue;
+    if (newest == nullptr || node.groups[group].last_index > newest->groups[group].last_index) newest = &node;
   }
   return newest;
 }
@@ -321,7 +281,8 @@ bool caught_up(const ClusterReport& report) {
     const std::size_t replicas = lead.placed_nodes.empty() ? report.nodes.size() : lead.placed_nodes.size();
     if (lead.peers.size() + 1 != replicas) return false;
     for (const PeerReport& peer : lead.peers) {
-      if (peer.state != kReplicating || peer.match + kHealthyEntriesBehind < lead.last) return false;
+      if (peer.state != kReplicating || peer.match_index + kHealthyEntriesBehind < lead.last_index)
+        return false;
       if (peer.last_contact_ms < 0 || peer.last_contact_ms > kHealthyContactMs) return false;
     }
   }

@@ -1,7 +1,6 @@
 // Collects the NodeStatus responses of all nodes into one report. "Group" means Raft group in this file.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -15,61 +14,23 @@
 
 namespace esc::esctl {
 
-struct PeerReport {
-  std::int32_t node = -1;
-  std::int8_t state = 0;  // raft::ProgressState
-  std::int64_t match = 0;
-  std::int64_t last_contact_ms = -1;
-  std::int64_t behind_ms = -1;
-  bool position_known = true;
-};
-
-struct GroupReport {
-  std::int8_t role = 0;  // raft::Role
-  bool serving = false;
-  std::int64_t term = 0;
-  std::int32_t leader = -1;
-  std::int64_t commit = 0;
-  std::int64_t last = 0;
-  std::int64_t durable = 0;
-  std::int64_t applied = 0;
-  std::int64_t records = 0;
-  std::int64_t elected_ms = -1;
-  std::int32_t previous_leader = -1;
-  std::int32_t preferred_leader = -1;  // -1 if not reported (release 0.2.0)
-  std::vector<PeerReport> peers;       // reported only by the leader
-  std::vector<std::int32_t> voters;
-  std::vector<std::int32_t> learners;
-  bool started = false;  // one that is added after bootstrap starts when all nodes have opened it
-  bool absent = false;   // the Raft group has moved, and this node has no replica
-  std::vector<std::int32_t> placed_nodes;  // empty selects all nodes
-  std::int64_t stored_bytes = -1;
-  std::int32_t topic_partitions = -1;
-
-  [[nodiscard]] bool is_placed_on(std::int32_t node) const {
-    return placed_nodes.empty() || std::ranges::count(placed_nodes, node) > 0;
-  }
-};
+using PeerReport = wire::NodeStatusResponse::Peer;
+using GroupReport = wire::NodeStatusResponse::Group;
 
 struct NodeReport {
   std::int32_t id = -1;
   std::string address;
-  std::string failure;  // why the node did not respond, or empty
-  std::string version;
-  std::int64_t uptime_ms = 0;
-  std::vector<GroupReport> groups;  // indexed by Raft group id
-  // Counters since the node started, and its disk space. Each is -1 if not reported (release 0.1.0).
-  std::int64_t log_writes = -1;
-  std::int64_t log_write_us = -1;
-  std::int64_t produces = -1;
-  std::int64_t produce_us = -1;
-  std::int64_t disk_bytes = -1;
-  std::int64_t disk_free_bytes = -1;
-  std::int32_t cluster_groups = -1;  // the cluster's number of Raft groups, according to this node
+  std::string failure;              // why the node did not respond, or empty
+  wire::Array<GroupReport> groups;  // indexed by Raft group id; points into `told`
   std::shared_ptr<const Reply<wire::NodeStatusResponse>> told;  // the full response, or null
   std::int64_t heard_ms = 0;                                    // local time of the response
 
   [[nodiscard]] bool answered() const { return failure.empty(); }
+  // Returns the default values if the node did not respond.
+  [[nodiscard]] const wire::NodeStatusResponse& status() const {
+    static const wire::NodeStatusResponse kNoResponse;
+    return told == nullptr ? kNoResponse : told->message;
+  }
 };
 
 struct ClusterReport {
@@ -91,10 +52,7 @@ struct ClusterReport {
   [[nodiscard]] std::string groups_to_do() const;
   [[nodiscard]] std::int64_t groups_led(std::int32_t node) const;
   // Returns the controller's response, or null if there is no controller.
-  [[nodiscard]] const wire::NodeStatusResponse* controller_status() const {
-    const NodeReport* const leader = leader_of(0);
-    return leader == nullptr ? nullptr : &leader->told->message;
-  }
+  [[nodiscard]] const wire::NodeStatusResponse* controller_status() const;
   // Returns the leader in the highest known term, or null if there is none.
   [[nodiscard]] const NodeReport* leader_of(std::size_t group) const;
   // Returns the node with the longest Raft log, or null if no node has entries.
@@ -102,7 +60,8 @@ struct ClusterReport {
 };
 
 // Queries one node. If it does not respond, the report contains the cause.
-[[nodiscard]] NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline);
+[[nodiscard]] NodeReport report_node(std::int32_t id, const std::string& address, Deadline deadline,
+                                     ClusterAccess access = {});
 // Gets the node list from any node, and then queries all nodes. Fails only if none responds. If the first
 // node has been removed, its list is stale, so the list of the leader of Raft group 0 is used.
 [[nodiscard]] Result<ClusterReport> report_cluster(const Bootstrap& bootstrap, Deadline deadline);

@@ -24,7 +24,7 @@ constexpr std::int64_t kSlowEntriesBehind = 200;
 struct NodePace {
   std::int32_t node = -1;
   bool answers = false;
-  bool told = false;  // its release says how fast it is
+  bool told = false;  // it responded both times, without a restart between them
   std::int64_t log_writes = 0;
   double write_ms = 0;  // one durable write of the log
   std::int64_t produces = 0;
@@ -43,7 +43,7 @@ std::int64_t entries_behind(const ClusterReport& report, std::int32_t node) {
     const NodeReport* leader = report.leader_of(group);
     if (leader == nullptr) continue;
     for (const PeerReport& peer : leader->groups[group].peers) {
-      if (peer.node == node) most = std::max(most, leader->groups[group].last - peer.match);
+      if (peer.node_id == node) most = std::max(most, leader->groups[group].last_index - peer.match_index);
     }
   }
   return most;
@@ -55,13 +55,13 @@ std::vector<NodePace> compare(const ClusterReport& before, const ClusterReport& 
     NodePace& pace = paces.emplace_back(NodePace{.node = node.id, .answers = node.answered()});
     pace.entries_behind = entries_behind(after, node.id);
     const auto old = std::ranges::find(before.nodes, node.id, &NodeReport::id);
-    if (old == before.nodes.end() || node.log_writes < 0 || old->log_writes < 0) continue;
-    if (node.uptime_ms < old->uptime_ms) continue;  // restarted meanwhile
+    if (old == before.nodes.end() || node.status().log_writes < 0 || old->status().log_writes < 0) continue;
+    if (node.status().uptime_ms < old->status().uptime_ms) continue;  // restarted meanwhile
     pace.told = true;
-    pace.log_writes = node.log_writes - old->log_writes;
-    pace.write_ms = mean_ms(node.log_write_us - old->log_write_us, pace.log_writes);
-    pace.produces = node.produces - old->produces;
-    pace.produce_ms = mean_ms(node.produce_us - old->produce_us, pace.produces);
+    pace.log_writes = node.status().log_writes - old->status().log_writes;
+    pace.write_ms = mean_ms(node.status().log_write_us - old->status().log_write_us, pace.log_writes);
+    pace.produces = node.status().produces - old->status().produces;
+    pace.produce_ms = mean_ms(node.status().produce_us - old->status().produce_us, pace.produces);
     pace.other_ms = std::max(0.0, pace.produce_ms - pace.write_ms);
   }
   return paces;
@@ -123,9 +123,7 @@ Json pace_json(const std::vector<NodePace>& paces, const std::vector<std::string
     json.set("beside_disk_us", micros(pace.produces > 0, pace.other_ms));
     nodes.push(json.set("entries_behind", pace.entries_behind));
   }
-  Json list = Json::array();
-  for (const std::string& what : slow) list.push(what);
-  return Json::object().set("slow", std::move(list)).set("nodes", std::move(nodes));
+  return Json::object().set("slow", json_array(slow)).set("nodes", std::move(nodes));
 }
 
 std::string pace_text(const std::vector<NodePace>& paces, const std::vector<std::string>& slow) {

@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <ctime>
-
 #include "esc/base/base64.h"
+#include "esc/base/moment.h"
 #include "esc/base/text.h"
 
 namespace esc::esctl {
@@ -57,11 +56,7 @@ void append_json_record(std::string& out, const FetchedRecord& record) {
 }  // namespace
 
 std::string iso_time(std::int64_t time_ms) {
-  const std::time_t seconds = time_ms / 1000;
-  std::tm utc{};
-  if (time_ms < 0 || ::gmtime_r(&seconds, &utc) == nullptr) return "-";
-  return fmt::format("{}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", utc.tm_year + 1900, utc.tm_mon + 1,
-                     utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec, time_ms % 1000);
+  return time_ms < 0 ? "-" : utc_text(time_ms);
 }
 
 std::string expand_escapes(std::string_view text) {

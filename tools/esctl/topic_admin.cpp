@@ -57,18 +57,17 @@ void print_created(const Options& options, const TopicCreateOptions& topic, std:
 // Sets `topic.confirmed` if the user agrees to fewer replicas.
 Status alter_settings(const Options& options, TopicAlterOptions& topic, bool validate_only) {
   using Request = wire::IncrementalAlterConfigsRequest;
-  constexpr std::int8_t kTopic = 2;
   constexpr std::int8_t kDelete = 1;
   std::vector<Request::Resource::Config> configs;
   for (const Config& config : parse_configs(topic.set)) configs.push_back({config.name, 0, config.value});
   for (const std::string& key : topic.removed) configs.push_back({key, kDelete, std::nullopt});
-  // Earlier releases reject the key, so only a change of the replication factor sends it.
   const bool changes_factor =
       std::ranges::any_of(configs, [](const auto& config) { return config.name == "replication.factor"; });
   if (changes_factor && topic.confirmed) configs.push_back({"reduce.replicas", 0, "true"});
   auto client = connect_controller(options.addresses(), options.deadline());
   if (!client) return std::unexpected(client.error());
-  const Request::Resource wanted{.resource_type = kTopic, .resource_name = topic.name, .configs = configs};
+  const Request::Resource wanted{
+      .resource_type = catalog::kResourceTopic, .resource_name = topic.name, .configs = configs};
   const Request request{.resources = {&wanted, 1}, .validate_only = validate_only};
   const auto reply = client->call<wire::IncrementalAlterConfigsResponse>(request);
   if (!reply) return std::unexpected(reply.error());

@@ -17,6 +17,7 @@
 #include "esc/wire/api/list_offsets.h"
 #include "esc/wire/api/metadata.h"
 #include "esc/wire/api/node_status.h"
+#include "group_placement.h"
 #include "json.h"
 #include "offsets_client.h"
 #include "outcome.h"
@@ -38,10 +39,6 @@ std::string uuid_text(const wire::Uuid& id) {
     fmt::format_to(std::back_inserter(text), "{:02x}", std::to_integer<unsigned>(id.bytes[i]));
   }
   return text;
-}
-
-std::string node_list(wire::Array<std::int32_t> nodes) {
-  return fmt::format("{}", fmt::join(nodes, ","));
 }
 
 // Only leaders know offsets. Those of a partition whose leader gives no answer stay unknown.
@@ -156,9 +153,9 @@ Json describe_json(const Description& description) {
     const auto& partition = description.topic.partitions[i];
     Json item = Json::object();
     item.set("partition", partition.partition_index).set("leader", partition.leader_id);
-    item.set("leader_epoch", partition.leader_epoch).set("replicas", json_numbers(partition.replica_nodes));
-    item.set("in_sync", json_numbers(partition.isr_nodes))
-        .set("offline", json_numbers(partition.offline_replicas));
+    item.set("leader_epoch", partition.leader_epoch).set("replicas", json_array(partition.replica_nodes));
+    item.set("in_sync", json_array(partition.isr_nodes))
+        .set("offline", json_array(partition.offline_replicas));
     item.set("earliest_offset", description.earliest[i]).set("latest_offset", description.latest[i]);
     item.set("bytes", size_json(size_of(description.sizes, description.topic, partition.partition_index)));
     item.set("raft_group", json_or_null(description.placement.raft_group_of(partition.partition_index)));
@@ -202,8 +199,8 @@ std::string describe_text(const Description& description) {
     const std::int64_t end = description.latest[i];
     const std::int32_t raft_group = description.placement.raft_group_of(partition.partition_index);
     partitions.add({std::to_string(partition.partition_index), std::to_string(partition.leader_id),
-                    std::to_string(partition.leader_epoch), node_list(partition.replica_nodes),
-                    node_list(partition.isr_nodes), node_list(partition.offline_replicas), offset_text(first),
+                    std::to_string(partition.leader_epoch), ids_text(partition.replica_nodes),
+                    ids_text(partition.isr_nodes), ids_text(partition.offline_replicas), offset_text(first),
                     offset_text(end), first < 0 || end < 0 ? "?" : std::to_string(end - first),
                     size_text(size_of(description.sizes, description.topic, partition.partition_index)),
                     raft_group < 0 ? "" : std::to_string(raft_group)},

@@ -117,9 +117,7 @@ void print_transactions(const Options& options, const std::vector<Coordinated>& 
   if (options.output == Output::json) {
     Json list = Json::array();
     for (const Coordinated& one : all) {
-      Json topics = Json::array();
-      for (const std::string& topic : topics_of(one.transaction)) topics.push(topic);
-      list.push(coordinated_json(one, now).set("topics", std::move(topics)));
+      list.push(coordinated_json(one, now).set("topics", json_array(topics_of(one.transaction))));
     }
     fmt::print("{}\n", list.text());
     return;

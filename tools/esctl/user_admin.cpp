@@ -34,8 +34,6 @@ Status change(Client& client, UserChange request, std::string_view what) {
   const auto reply = client.call<wire::AlterUserResponse>(request);
   if (!reply) return std::unexpected(reply.error());
   if (reply->message.error_code == wire::ErrorCode::none) return {};
-  if (changes_groups && reply->message.error_message.starts_with("action is 1 to 3"))
-    return fail(Errc::unsupported, "the node runs a release without user groups: upgrade the cluster first");
   return std::unexpected(server_error(fmt::format("cannot {} user {}", what, request.name),
                                       reply->message.error_code, reply->message.error_message));
 }
@@ -125,14 +123,11 @@ void print_users(const Options& options, const Users& answer) {
   Table table({{"USER"}, {"ADMINISTRATOR"}, {"LOCKED"}, {"MECHANISMS"}, {"GROUPS"}});
   for (const Users::User& user : answer.users) {
     const std::vector<std::string> mechanisms = mechanisms_of(user);
-    Json names = Json::array();
-    for (const std::string& each : mechanisms) names.push(each);
     Json item = Json::object();
     item.set("user", std::string(user.name)).set("administrator", user.administrator);
-    Json groups = Json::array();
-    for (const std::string_view group : user.groups) groups.push(std::string(group));
-    users.push(
-        item.set("locked", user.locked).set("mechanisms", std::move(names)).set("groups", std::move(groups)));
+    users.push(item.set("locked", user.locked)
+                   .set("mechanisms", json_array(mechanisms))
+                   .set("groups", json_array(user.groups)));
     table.add({std::string(user.name), user.administrator ? "yes" : "no", user.locked ? "yes" : "no",
                mechanisms.empty() ? "-" : fmt::format("{}", fmt::join(mechanisms, ", ")),
                user.groups.empty() ? "-" : fmt::format("{}", fmt::join(user.groups, ", "))});

@@ -1,12 +1,11 @@
 #include "wal_printer.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include <chrono>
 #include <optional>
 #include <utility>
 
+#include "esc/base/moment.h"
 #include "esc/wire/record_batch.h"
 #include "json.h"
 
@@ -70,9 +69,7 @@ std::optional<wire::BatchView> batch_of(const logfmt::EntryView& entry) {
 std::string time_text(std::int64_t timestamp_ms) {
   constexpr std::int64_t kYear9999 = 253'370'764'800'000;
   if (timestamp_ms < 0 || timestamp_ms > kYear9999) return std::to_string(timestamp_ms);
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(timestamp_ms)};
-  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", std::chrono::floor<std::chrono::seconds>(time),
-                     timestamp_ms % 1000);
+  return utc_text(timestamp_ms);
 }
 
 class TextPrinter final : public WalPrinter {

@@ -1,7 +1,5 @@
 // Evaluates the health of a cluster from the NodeStatus responses of its nodes. `esctl` and the console both
 // collect the responses and use this evaluation. This code does no I/O.
-//
-// Earlier releases report fewer fields. Missing information produces a note and is never guessed.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +18,12 @@ struct NodeReport {
   std::string failure{};                             // why the node did not respond; may be empty
   std::int64_t heard_ms = 0;                         // local wall-clock time of the response
 };
+
+// Returns the number of Raft groups, without those at the end that no node has started.
+[[nodiscard]] std::size_t started_groups(std::span<const NodeReport> nodes);
+// Returns the response of the Raft group's leader in the highest term, or null if it has none.
+[[nodiscard]] const wire::NodeStatusResponse* leader_status(std::span<const NodeReport> nodes,
+                                                            std::size_t group);
 
 struct Health {
   // Each string describes one finding, as a sentence without a final period.

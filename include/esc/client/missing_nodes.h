@@ -22,7 +22,7 @@ using MissingNodes = std::map<std::int32_t, std::string>;
   if (code != wire::ErrorCode::none) return "it returned " + std::string(wire::to_string(code));
   if (status.node_id != node.id)
     return "node " + std::to_string(status.node_id) + " responded at its address";
-  return (status.sections & section) != 0 ? "" : "it runs an earlier release without a flight recorder";
+  return (status.sections & section) != 0 ? "" : "it did not report them";
 }
 
 }  // namespace esc::client

@@ -39,8 +39,5 @@ struct GroupPlacement {
 
 // The result is indexed by Raft group. It includes a child that its split has yet to create.
 [[nodiscard]] std::vector<GroupPlacement> placements_of(std::span<const NodeReport> nodes);
-// Returns the response of the Raft group's leader in the highest term, or null if it has none.
-[[nodiscard]] const wire::NodeStatusResponse* leader_status(std::span<const NodeReport> nodes,
-                                                            std::size_t group);
 
 }  // namespace esc::client

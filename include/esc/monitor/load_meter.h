@@ -22,16 +22,14 @@ struct Load {
 
 class LoadMeter {
  public:
-  // `now` is the time of a monotonic clock.
-  void update(const std::vector<client::NodeReport>& nodes, const std::vector<State::RaftGroup>& groups,
-              Nanos now);
+  void update(const std::vector<client::NodeReport>& nodes, const std::vector<State::RaftGroup>& groups);
 
   // These functions return the load between the last two updates.
   [[nodiscard]] const Load& cluster() const { return cluster_; }
   [[nodiscard]] Load node(std::int32_t id) const;
 
  private:
-  // The totals since a node's startup. A total is -1 if the node does not report it.
+  // The totals since a node's startup. A total is -1 if it is unknown.
   struct Totals {
     std::int64_t uptime_ms = 0;
     std::int64_t records = -1;
@@ -48,8 +46,6 @@ class LoadMeter {
   std::map<std::int32_t, Totals> totals_;
   std::map<std::int32_t, Load> nodes_;
   Load cluster_;
-  std::int64_t offsets_ = -1;  // the sum of all high watermarks
-  Nanos updated_at_ = 0;
 };
 
 }  // namespace esc::monitor

@@ -103,7 +103,7 @@ test('a value whose refresh failed is marked as stale', () => {
 
 test('the overview renders before the history arrives', () => {
   const disk = { total_bytes: 4, free_bytes: 1 }
-  const node = { id: 1, address: 'a:1', answers: true, leaving: false, version: '1', uptime_ms: 1, disk, disks: [], leads: 1, behind_entries: 0 }
+  const node = { id: 1, address: 'a:1', answers: true, leaving: false, version: '1', uptime_ms: 1, disk, disks: [{ ...disk, directory: 'data' }], leads: 1, behind_entries: 0 }
   const machine = { peer_address: 'a:2', rack: null, cpus: 2, memory_limit_bytes: null, load: { memory_bytes: 2048 } }
   const state: ClusterState = {
     ...{ at: 0, level: 'warn', sentence: 'A disk is nearly full.', trouble: ['node 1 is slow'], notes: [], cluster_id: 'c', node: 1, nodes: [{ ...node, ...machine }] },
@@ -128,8 +128,7 @@ test('the moves panel shows progress, splits and obstacles', () => {
 })
 
 test('a node page explains why a list is missing', () => {
-  const node: NodeDetails = { id: 3, version: '0.2.0', data_cores: [], settings: null, clients: null, clients_dropped: 0, denied: [] }
-  shows(<Details node={node} tab="configuration" />, 'runs release 0.2.0')
+  const node: NodeDetails = { id: 3, version: '0.4.0', data_cores: [], settings: null, clients: null, clients_dropped: 0, denied: [] }
   shows(<Details node={{ ...node, data_cores: null }} tab="cores" />, 'does not respond')
   shows(<Details node={{ ...node, denied: ['clients'] }} tab="clients" />, 'Alter permission')
 })

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "../auth/monitoring_access.h"
 #include "../handlers.h"
@@ -43,8 +44,7 @@ Json data_cores_json(const wire::NodeStatusResponse& status, const monitor::Load
         {"connections", json::or_null(core.connections)}};
     json["raft_groups"] = Json::array();
     for (const auto& group : status.groups) {
-      if (!group.absent &&
-          static_cast<std::size_t>(group.core >= 0 ? group.core : group.group_id % status.cores) == i)
+      if (!group.absent && std::cmp_equal(group.core, i))
         json["raft_groups"].push_back(raft_group_json(group, status.node_id));
     }
     list.push_back(std::move(json));

@@ -44,7 +44,7 @@ export function App({ loginError }: { loginError: string }) {
   const { value: session, error, reload } = useSession()
   const user = session?.user ?? null
   if (user && ssoError) setSsoError('')
-  if (!session && !error) return null // older nodes have no sessions and respond with an error
+  if (!session && !error) return null
   if (session?.needs_login && user === null) return <LoginPage session={session} ssoError={ssoError} onLogin={reload} />
   // The key discards all loaded data when the user changes.
   return (

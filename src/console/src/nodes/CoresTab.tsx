@@ -1,4 +1,4 @@
-import { count, MISSING } from '../lib/format'
+import { count } from '../lib/format'
 import { Panel } from '../ui/Panel'
 import { Badge, Notice } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
@@ -7,8 +7,7 @@ import { NodeLink, Usage } from './cells'
 
 const ROLES = { leader: <Badge tone="info">Leader</Badge>, follower: 'Follower', learner: 'Learner' }
 
-function pinning({ cpu, numa_node: numa, connections }: DataCore): string {
-  if (connections === null) return MISSING // an older release reports only the Raft groups of a core
+function pinning({ cpu, numa_node: numa }: DataCore): string {
   return cpu === null ? 'Not pinned' : `CPU ${cpu}${numa === null ? '' : `, NUMA node ${numa}`}`
 }
 

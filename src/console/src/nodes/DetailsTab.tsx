@@ -1,5 +1,5 @@
 // Loads the tabs whose data only the node itself can report.
-import { CircleArrowUp, Lock, ServerOff } from 'lucide-react'
+import { Lock, ServerOff } from 'lucide-react'
 
 import { usePolled } from '../lib/hooks'
 import { Panel } from '../ui/Panel'
@@ -11,11 +11,10 @@ import { CoresTab } from './CoresTab'
 
 const POLL_MS = 5000
 
-function whyMissing({ id, version, denied, data_cores: cores }: NodeDetails, list: string) {
+function whyMissing({ id, denied }: NodeDetails, list: string) {
   const permission = list === 'clients' ? 'Alter' : 'DescribeConfigs'
   if (denied.includes(list)) return { icon: Lock, title: `You need the ${permission} permission on the cluster to view a node's ${list}.` }
-  if (cores === null) return { icon: ServerOff, title: `Node ${id} does not respond, so its ${list} are unknown.` }
-  return { icon: CircleArrowUp, title: `Node ${id} runs release ${version}. Upgrade it to view its ${list} here.` }
+  return { icon: ServerOff, title: `Node ${id} does not respond, so its ${list} are unknown.` }
 }
 
 export function Details({ node, tab }: { node: NodeDetails; tab: string }) {

@@ -8,8 +8,7 @@ import { Panel } from '../ui/Panel'
 import { Loaded } from '../ui/States'
 import { Notice } from '../ui/Status'
 import { Table, type Column } from '../ui/Table'
-import { hasOlderRelease } from './api'
-import { disksOf, DiskUsage } from './cells'
+import { DiskUsage } from './cells'
 import { chartOf, TrafficCharts } from './TrafficCharts'
 
 const diskColumns: Column<NodeState['disks'][number]>[] = [
@@ -21,7 +20,7 @@ const diskColumns: Column<NodeState['disks'][number]>[] = [
 
 function Charts({ node, history }: { node: NodeState; history: History }) {
   const series = history.nodes?.find(({ id }) => id === node.id)?.series ?? {}
-  const data = { history, series, load: node.answers ? node.load : {}, olderRelease: hasOlderRelease(node) }
+  const data = { history, series, load: node.answers ? node.load : {} }
   return (
     <>
       <div className="grid node-charts">
@@ -46,7 +45,7 @@ export function MetricsTab({ node }: { node: NodeState }) {
       {!node.answers && <Notice>The charts show the measurements from before this node became unreachable.</Notice>}
       <Loaded resource={useHistory()}>{(history) => <Charts node={node} history={history} />}</Loaded>
       <Panel title="Disks">
-        <Table label="Disks" columns={diskColumns} rows={disksOf(node)} rowKey={({ directory }) => directory} empty="The node has not reported its disks." />
+        <Table label="Disks" columns={diskColumns} rows={node.disks} rowKey={({ directory }) => directory} empty="The node has not reported its disks." />
       </Panel>
     </>
   )

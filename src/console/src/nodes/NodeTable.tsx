@@ -1,7 +1,7 @@
 import type { NodeState } from '../cluster/api'
 import { bytes, count, duration, MISSING, percent, type Format } from '../lib/format'
 import { Table, type Column } from '../ui/Table'
-import { disksOf, DiskUsage, NodeBadge, NodeLink } from './cells'
+import { DiskUsage, NodeBadge, NodeLink } from './cells'
 
 function measured(title: string, format: Format, value: (node: NodeState) => number | null | undefined): Column<NodeState> {
   return { title, kind: 'numeric', cell: (node) => format(node.answers ? value(node) : null) }
@@ -15,7 +15,7 @@ const identity: Column<NodeState>[] = [
 const resources: Column<NodeState>[] = [
   measured('CPU', percent, ({ load }) => load.cpu_percent),
   measured('Memory', bytes, ({ load }) => load.memory_bytes),
-  { title: 'Disk', kind: 'numeric', cell: (node) => <DiskUsage disks={disksOf(node)} /> },
+  { title: 'Disk', kind: 'numeric', cell: (node) => <DiskUsage disks={node.disks} /> },
 ]
 
 const summaryColumns = [

@@ -8,15 +8,14 @@ export interface Measurements {
   history: History
   series: History['series']
   load: Load
-  olderRelease: boolean
 }
 
 // Returns the properties of a Chart. `labels` maps the name of each series to its label.
-export function chartOf({ history, series, load, olderRelease }: Measurements, labels: Partial<Record<keyof Load, string>>, empty?: string) {
+export function chartOf({ history, series, load }: Measurements, labels: Partial<Record<keyof Load, string>>, empty?: string) {
   return {
     prominent: true,
     history,
-    empty: olderRelease ? 'Nodes of an older release do not report this' : empty,
+    empty,
     series: Object.entries(labels).map(([name, label]) => ({ label, values: series[name], current: load[name as keyof Load] ?? null })),
   }
 }

@@ -1,5 +1,3 @@
-import type { NodeState } from '../cluster/api'
-
 export interface Replica {
   group: number
   role: 'leader' | 'follower' | 'learner'
@@ -39,7 +37,7 @@ export interface Client {
   idle_ms: number
 }
 
-// A list is null if the node is down, its release does not report the list, or `denied` names it.
+// A list is null if the node is down or `denied` names it.
 export interface NodeDetails {
   id: number
   version: string
@@ -49,6 +47,3 @@ export interface NodeDetails {
   clients_dropped: number
   denied: string[]
 }
-
-// Release 0.3.0 and earlier do not report their resource usage.
-export const hasOlderRelease = (node: NodeState) => node.answers && node.cpus === null

@@ -33,9 +33,6 @@ export function Usage({ value, warnAt = Infinity }: { value: number | null; warn
   )
 }
 
-// An older release may report only the disk of its data directory, without the path.
-export const disksOf = ({ disk, disks }: NodeState) => (disks.length === 0 && disk ? [{ ...disk, directory: 'data_dir' }] : disks)
-
 // Returns the used percentage of the fullest disk.
 function fullest(disks: Disk[]): number | null {
   const used = disks.filter((disk) => disk.total_bytes > 0).map((disk) => 100 - (100 * disk.free_bytes) / disk.total_bytes)
