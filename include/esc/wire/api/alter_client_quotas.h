@@ -1,10 +1,7 @@
 // AlterClientQuotas (key 49), versions 0-1.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -12,15 +9,7 @@ struct AlterClientQuotasRequest {
   static constexpr ApiKey kApi = ApiKey::alter_client_quotas;
   static constexpr bool kIsRequest = true;
 
-  struct Entity {
-    String entity_type{};
-    NullableString entity_name{};  // null for the default entity
-
-    static void describe(auto& field, auto& self) {
-      field("entity_type", self.entity_type);
-      field("entity_name", self.entity_name, {.nullable_since = 0});
-    }
-  };
+  using Entity = QuotaEntityPart;
   struct Op {
     String key{};
     double value = 0;
@@ -55,15 +44,7 @@ struct AlterClientQuotasResponse {
   static constexpr ApiKey kApi = ApiKey::alter_client_quotas;
   static constexpr bool kIsRequest = false;
 
-  struct Entity {
-    String entity_type{};
-    NullableString entity_name{};
-
-    static void describe(auto& field, auto& self) {
-      field("entity_type", self.entity_type);
-      field("entity_name", self.entity_name, {.nullable_since = 0});
-    }
-  };
+  using Entity = QuotaEntityPart;
   struct Entry {
     ErrorCode error_code = ErrorCode::none;
     NullableString error_message{};

@@ -3,10 +3,7 @@
 // harmless.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -98,17 +95,6 @@ struct AlterMirrorRequest {
   }
 };
 
-struct AlterMirrorResponse {
-  static constexpr ApiKey kApi = ApiKey::alter_mirror;
-  static constexpr bool kIsRequest = false;
-
-  ErrorCode error_code = ErrorCode::none;
-  String error_message{};
-
-  static void describe(auto& field, auto& self) {
-    field("error_code", self.error_code);
-    field("error_message", self.error_message);
-  }
-};
+using AlterMirrorResponse = ChangeResponse<ApiKey::alter_mirror>;
 
 }  // namespace esc::wire

@@ -3,10 +3,7 @@
 // reconfigured in the background.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -39,17 +36,6 @@ struct AlterNodesRequest {
   }
 };
 
-struct AlterNodesResponse {
-  static constexpr ApiKey kApi = ApiKey::alter_nodes;
-  static constexpr bool kIsRequest = false;
-
-  ErrorCode error_code = ErrorCode::none;
-  String error_message{};
-
-  static void describe(auto& field, auto& self) {
-    field("error_code", self.error_code);
-    field("error_message", self.error_message);
-  }
-};
+using AlterNodesResponse = ChangeResponse<ApiKey::alter_nodes>;
 
 }  // namespace esc::wire

@@ -1,10 +1,7 @@
 // AlterPartitionReassignments (key 45), versions 0-1.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -21,15 +18,7 @@ struct AlterPartitionReassignmentsRequest {
       field("replicas", self.replicas, {.nullable_since = 0});
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   std::int32_t timeout_ms = 60'000;
   bool allow_replication_factor_change = true;
@@ -57,15 +46,7 @@ struct AlterPartitionReassignmentsResponse {
       field("error_message", self.error_message, {.nullable_since = 0});
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   std::int32_t throttle_time_ms = 0;
   bool allow_replication_factor_change = true;

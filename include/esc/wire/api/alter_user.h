@@ -2,10 +2,7 @@
 // user. The node responds when the change is committed and visible on all its cores.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -71,17 +68,6 @@ struct AlterUserRequest {
   }
 };
 
-struct AlterUserResponse {
-  static constexpr ApiKey kApi = ApiKey::alter_user;
-  static constexpr bool kIsRequest = false;
-
-  ErrorCode error_code = ErrorCode::none;
-  String error_message{};
-
-  static void describe(auto& field, auto& self) {
-    field("error_code", self.error_code);
-    field("error_message", self.error_message);
-  }
-};
+using AlterUserResponse = ChangeResponse<ApiKey::alter_user>;
 
 }  // namespace esc::wire

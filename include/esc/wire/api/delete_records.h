@@ -1,10 +1,7 @@
 // DeleteRecords (key 21), versions 0-2.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -21,15 +18,7 @@ struct DeleteRecordsRequest {
       field("offset", self.offset);
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   Array<Topic> topics{};
   std::int32_t timeout_ms = 0;
@@ -55,15 +44,7 @@ struct DeleteRecordsResponse {
       field("error_code", self.error_code);
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   std::int32_t throttle_time_ms = 0;
   Array<Topic> topics{};

@@ -1,10 +1,7 @@
 // DescribeClientQuotas (key 48), versions 0-1.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -37,15 +34,7 @@ struct DescribeClientQuotasResponse {
   static constexpr ApiKey kApi = ApiKey::describe_client_quotas;
   static constexpr bool kIsRequest = false;
 
-  struct Entity {
-    String entity_type{};
-    NullableString entity_name{};
-
-    static void describe(auto& field, auto& self) {
-      field("entity_type", self.entity_type);
-      field("entity_name", self.entity_name, {.nullable_since = 0});
-    }
-  };
+  using Entity = QuotaEntityPart;
   struct Value {
     String key{};
     double value = 0;

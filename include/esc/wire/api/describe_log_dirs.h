@@ -1,10 +1,7 @@
 // DescribeLogDirs (key 35), versions 1-5.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -12,15 +9,7 @@ struct DescribeLogDirsRequest {
   static constexpr ApiKey kApi = ApiKey::describe_log_dirs;
   static constexpr bool kIsRequest = true;
 
-  struct Topic {
-    String topic{};
-    Array<std::int32_t> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic", self.topic);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicPartitionList;
 
   NullableArray<Topic> topics{};  // null selects all topics
 
@@ -44,15 +33,7 @@ struct DescribeLogDirsResponse {
       field("is_future_key", self.is_future_key);
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
   struct Result {
     ErrorCode error_code = ErrorCode::none;
     String log_dir{};

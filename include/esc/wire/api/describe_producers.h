@@ -1,10 +1,7 @@
 // DescribeProducers (key 61), version 0.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -12,15 +9,7 @@ struct DescribeProducersRequest {
   static constexpr ApiKey kApi = ApiKey::describe_producers;
   static constexpr bool kIsRequest = true;
 
-  struct Topic {
-    String name{};
-    Array<std::int32_t> partition_indexes{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partition_indexes", self.partition_indexes);
-    }
-  };
+  using Topic = TopicIndexes;
 
   Array<Topic> topics{};
 
@@ -61,15 +50,7 @@ struct DescribeProducersResponse {
       field("active_producers", self.active_producers);
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   std::int32_t throttle_time_ms = 0;
   Array<Topic> topics{};

@@ -1,10 +1,7 @@
 // DescribeTransactions (key 65), version 0.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -21,15 +18,7 @@ struct DescribeTransactionsResponse {
   static constexpr ApiKey kApi = ApiKey::describe_transactions;
   static constexpr bool kIsRequest = false;
 
-  struct Topic {
-    String topic{};
-    Array<std::int32_t> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic", self.topic);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicPartitionList;
   struct Transaction {
     ErrorCode error_code = ErrorCode::none;
     String transactional_id{};

@@ -1,10 +1,7 @@
 // ElectLeaders (key 43), versions 0-2.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -12,15 +9,7 @@ struct ElectLeadersRequest {
   static constexpr ApiKey kApi = ApiKey::elect_leaders;
   static constexpr bool kIsRequest = true;
 
-  struct Topic {
-    String topic{};
-    Array<std::int32_t> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic", self.topic);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicPartitionList;
 
   std::int8_t election_type = 0;            // 0 preferred, 1 unclean
   NullableArray<Topic> topic_partitions{};  // null selects all partitions

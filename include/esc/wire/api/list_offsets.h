@@ -1,10 +1,7 @@
 // ListOffsets (key 2), versions 1-11.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -32,15 +29,7 @@ struct ListOffsetsRequest {
       field("timestamp", self.timestamp);
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   std::int32_t replica_id = -1;
   std::int8_t isolation_level = 0;
@@ -74,15 +63,7 @@ struct ListOffsetsResponse {
       field("leader_epoch", self.leader_epoch, {.since = 4});
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   std::int32_t throttle_time_ms = 0;
   Array<Topic> topics{};

@@ -1,10 +1,7 @@
 // ListPartitionReassignments (key 46), version 0.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -12,15 +9,7 @@ struct ListPartitionReassignmentsRequest {
   static constexpr ApiKey kApi = ApiKey::list_partition_reassignments;
   static constexpr bool kIsRequest = true;
 
-  struct Topic {
-    String name{};
-    Array<std::int32_t> partition_indexes{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partition_indexes", self.partition_indexes);
-    }
-  };
+  using Topic = TopicIndexes;
 
   std::int32_t timeout_ms = 60'000;
   NullableArray<Topic> topics{};  // null selects all topics
@@ -48,15 +37,7 @@ struct ListPartitionReassignmentsResponse {
       field("removing_replicas", self.removing_replicas);
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   std::int32_t throttle_time_ms = 0;
   ErrorCode error_code = ErrorCode::none;

@@ -3,10 +3,7 @@
 // afterward.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -23,17 +20,6 @@ struct MoveReplicasRequest {
   }
 };
 
-struct MoveReplicasResponse {
-  static constexpr ApiKey kApi = ApiKey::move_replicas;
-  static constexpr bool kIsRequest = false;
-
-  ErrorCode error_code = ErrorCode::none;
-  String error_message{};
-
-  static void describe(auto& field, auto& self) {
-    field("error_code", self.error_code);
-    field("error_message", self.error_message);
-  }
-};
+using MoveReplicasResponse = ChangeResponse<ApiKey::move_replicas>;
 
 }  // namespace esc::wire

@@ -1,10 +1,7 @@
 // OffsetCommit (key 8), versions 2-10.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -58,15 +55,7 @@ struct OffsetCommitResponse {
   static constexpr ApiKey kApi = ApiKey::offset_commit;
   static constexpr bool kIsRequest = false;
 
-  struct Partition {
-    std::int32_t partition_index = 0;
-    ErrorCode error_code = ErrorCode::none;
-
-    static void describe(auto& field, auto& self) {
-      field("partition_index", self.partition_index);
-      field("error_code", self.error_code);
-    }
-  };
+  using Partition = PartitionError;
   struct Topic {
     String name{};    // up to v9
     Uuid topic_id{};  // from v10

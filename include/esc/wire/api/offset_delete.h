@@ -1,10 +1,7 @@
 // OffsetDelete (key 47), version 0.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -17,15 +14,7 @@ struct OffsetDeleteRequest {
 
     static void describe(auto& field, auto& self) { field("partition_index", self.partition_index); }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   String group_id{};
   Array<Topic> topics{};
@@ -40,24 +29,8 @@ struct OffsetDeleteResponse {
   static constexpr ApiKey kApi = ApiKey::offset_delete;
   static constexpr bool kIsRequest = false;
 
-  struct Partition {
-    std::int32_t partition_index = 0;
-    ErrorCode error_code = ErrorCode::none;
-
-    static void describe(auto& field, auto& self) {
-      field("partition_index", self.partition_index);
-      field("error_code", self.error_code);
-    }
-  };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Partition = PartitionError;
+  using Topic = TopicOf<Partition>;
 
   ErrorCode error_code = ErrorCode::none;
   std::int32_t throttle_time_ms = 0;

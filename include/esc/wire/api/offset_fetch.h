@@ -1,10 +1,7 @@
 // OffsetFetch (key 9), versions 1-10.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -12,15 +9,7 @@ struct OffsetFetchRequest {
   static constexpr ApiKey kApi = ApiKey::offset_fetch;
   static constexpr bool kIsRequest = true;
 
-  struct Topic {
-    String name{};
-    Array<std::int32_t> partition_indexes{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partition_indexes", self.partition_indexes);
-    }
-  };
+  using Topic = TopicIndexes;
   struct GroupTopic {
     String name{};    // up to v9
     Uuid topic_id{};  // from v10
@@ -78,15 +67,7 @@ struct OffsetFetchResponse {
       field("error_code", self.error_code);
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
   struct GroupPartition {
     std::int32_t partition_index = 0;
     std::int64_t committed_offset = 0;

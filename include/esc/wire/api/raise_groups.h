@@ -3,10 +3,7 @@
 // the new Raft groups.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -19,17 +16,6 @@ struct RaiseGroupsRequest {
   static void describe(auto& field, auto& self) { field("groups", self.groups); }
 };
 
-struct RaiseGroupsResponse {
-  static constexpr ApiKey kApi = ApiKey::raise_groups;
-  static constexpr bool kIsRequest = false;
-
-  ErrorCode error_code = ErrorCode::none;
-  String error_message{};
-
-  static void describe(auto& field, auto& self) {
-    field("error_code", self.error_code);
-    field("error_message", self.error_message);
-  }
-};
+using RaiseGroupsResponse = ChangeResponse<ApiKey::raise_groups>;
 
 }  // namespace esc::wire

@@ -3,10 +3,7 @@
 // split afterward.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -25,17 +22,6 @@ struct SplitRaftGroupRequest {
   }
 };
 
-struct SplitRaftGroupResponse {
-  static constexpr ApiKey kApi = ApiKey::split_raft_group;
-  static constexpr bool kIsRequest = false;
-
-  ErrorCode error_code = ErrorCode::none;
-  String error_message{};
-
-  static void describe(auto& field, auto& self) {
-    field("error_code", self.error_code);
-    field("error_message", self.error_message);
-  }
-};
+using SplitRaftGroupResponse = ChangeResponse<ApiKey::split_raft_group>;
 
 }  // namespace esc::wire

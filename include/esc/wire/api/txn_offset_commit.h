@@ -1,10 +1,7 @@
 // TxnOffsetCommit (key 28), versions 0-5.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -25,15 +22,7 @@ struct TxnOffsetCommitRequest {
       field("committed_metadata", self.committed_metadata, {.nullable_since = 0});
     }
   };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = TopicOf<Partition>;
 
   String transactional_id{};
   String group_id{};
@@ -60,24 +49,8 @@ struct TxnOffsetCommitResponse {
   static constexpr ApiKey kApi = ApiKey::txn_offset_commit;
   static constexpr bool kIsRequest = false;
 
-  struct Partition {
-    std::int32_t partition_index = 0;
-    ErrorCode error_code = ErrorCode::none;
-
-    static void describe(auto& field, auto& self) {
-      field("partition_index", self.partition_index);
-      field("error_code", self.error_code);
-    }
-  };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Partition = PartitionError;
+  using Topic = TopicOf<Partition>;
 
   std::int32_t throttle_time_ms = 0;
   Array<Topic> topics{};

@@ -1,10 +1,7 @@
 // WriteTxnMarkers (key 27), versions 1-2.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
@@ -12,15 +9,7 @@ struct WriteTxnMarkersRequest {
   static constexpr ApiKey kApi = ApiKey::write_txn_markers;
   static constexpr bool kIsRequest = true;
 
-  struct Topic {
-    String name{};
-    Array<std::int32_t> partition_indexes{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partition_indexes", self.partition_indexes);
-    }
-  };
+  using Topic = TopicIndexes;
   struct Marker {
     std::int64_t producer_id = 0;
     std::int16_t producer_epoch = 0;
@@ -48,24 +37,8 @@ struct WriteTxnMarkersResponse {
   static constexpr ApiKey kApi = ApiKey::write_txn_markers;
   static constexpr bool kIsRequest = false;
 
-  struct Partition {
-    std::int32_t partition_index = 0;
-    ErrorCode error_code = ErrorCode::none;
-
-    static void describe(auto& field, auto& self) {
-      field("partition_index", self.partition_index);
-      field("error_code", self.error_code);
-    }
-  };
-  struct Topic {
-    String name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Partition = PartitionError;
+  using Topic = TopicOf<Partition>;
   struct Marker {
     std::int64_t producer_id = 0;
     Array<Topic> topics{};
