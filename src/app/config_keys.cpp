@@ -341,6 +341,9 @@ void add_node_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(duration(ESC_KEY(node.latency_budget_us), kMicrosecond, 0, 60'000'000,
                           "Time inside this node that 99 % of its produce requests should not exceed. The "
                           "node only monitors this budget. 0 means no budget."));
+}
+
+void add_cluster_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(text(ESC_KEY(cluster.id),
                       "Name of the cluster. Use the same value on all nodes. For a single node, leave all "
                       "keys of [cluster] empty."));
@@ -640,6 +643,7 @@ void add_limit_keys(std::vector<ConfigKey>& keys) {
 std::vector<ConfigKey> make_keys() {
   std::vector<ConfigKey> keys;
   add_node_keys(keys);
+  add_cluster_keys(keys);
   add_http_keys(keys);
   add_topic_keys(keys);
   add_core_keys(keys);

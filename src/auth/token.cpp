@@ -8,6 +8,7 @@
 #include "crypto.h"
 #include "esc/auth/credential.h"
 #include "esc/auth/user_group.h"
+#include "esc/base/saved_text.h"
 #include "esc/base/text.h"
 #include "signature.h"
 #include "token_json.h"
@@ -256,9 +257,8 @@ Result<Bearer> parse_bearer(std::string_view message) {
     pairs.remove_prefix(pair.size() + 1);  // every pair ends with byte 1
     if (!pair.starts_with(kAuth)) continue;
     pair.remove_prefix(kAuth.size());
-    const auto same_letter = [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; };
     if (!bearer.token.empty() || pair.size() <= kScheme.size() ||
-        !std::ranges::equal(pair.substr(0, kScheme.size()), kScheme, same_letter))
+        !equals_ignoring_case(pair.substr(0, kScheme.size()), kScheme))
       return nonsense();
     bearer.token = pair.substr(kScheme.size());
   }

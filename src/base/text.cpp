@@ -188,4 +188,19 @@ std::string_view cut(std::string_view text, std::size_t bytes) {
   return text.substr(0, end);
 }
 
+std::optional<std::string> percent_decoded(std::string_view text) {
+  std::string out;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    auto byte = static_cast<unsigned char>(text[at]);
+    if (byte == '%') {
+      const char* const digits = text.data() + at + 1;
+      at += 2;
+      if (at >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2)
+        return std::nullopt;
+    }
+    out.push_back(static_cast<char>(byte));
+  }
+  return out;
+}
+
 }  // namespace esc

@@ -413,31 +413,21 @@ void Catalog::save(std::vector<std::byte>& out) const {
   }
   const bool of_level_5 = fence_ != Fence(0) || !holds.empty();
   writer.number(of_level_5 ? kStateVersionOfLevel5 : kStateVersionOfLevel4);
-  write_fields(writer, applied_);
-  write_fields(writer, next_partition_id_);
+  write_fields(writer, applied_, next_partition_id_);
   writer.number(static_cast<std::uint32_t>(topics_.size()));
   for (const auto& [name, topic] : topics_) write_fields(writer, topic);
-  write_fields(writer, nodes_);
-  write_fields(writer, leader_preferences_);
-  write_fields(writer, settings_);
-  write_fields(writer, groups_);
+  write_fields(writer, nodes_, leader_preferences_, settings_, groups_);
   writer.number(static_cast<std::uint32_t>(users_.size()));
   for (const auto& [name, user] : users_) write_fields(writer, user);
   writer.number(static_cast<std::uint32_t>(acl_count_));
   for (const auto& [principal, rules] : acls_)
     for (const auth::Acl& rule : rules) write_fields(writer, rule);
   write_fields(writer, quotas_);
-  for (const auto& [name, user] : users_) {
-    write_fields(writer, user.origin);
-    write_fields(writer, user.groups);
-  }
-  write_fields(writer, logouts_);
-  write_fields(writer, placements_);
-  write_fields(writer, draining_);
+  for (const auto& [name, user] : users_) write_fields(writer, user.origin, user.groups);
+  write_fields(writer, logouts_, placements_, draining_);
   writer.number(static_cast<std::uint32_t>(mirrors_.size()));
   for (const auto& [name, mirror] : mirrors_) write_fields(writer, mirror);
-  write_fields(writer, sources);
-  write_fields(writer, copied_access_);
+  write_fields(writer, sources, copied_access_);
   if (of_level_5) {
     write_fields(writer, fence_);
     writer.number(static_cast<std::uint32_t>(deleted_.size()));
@@ -461,17 +451,11 @@ Status Catalog::load(ByteView state) {
     add(read_fields<Topic>(reader));
   next_partition_id_ = std::max(next_partition_id_, next);
   if (version >= kStateVersionWithNodes) nodes_ = read_fields<NodeList>(reader);
-  if (version >= kStateVersionOfLevel2) {
-    leader_preferences_ = read_fields<std::vector<LeaderPreference>>(reader);
-    for (auto& each : read_fields<std::vector<std::pair<SettingsOwner, Settings>>>(reader))
-      settings_.insert(std::move(each));
-    groups_ = read_fields<RaftGroupCount>(reader);
-  }
+  if (version >= kStateVersionOfLevel2) read_into(reader, leader_preferences_, settings_, groups_);
   if (version >= kStateVersionOfLevel3) {
     for (auto& user : read_fields<std::vector<User>>(reader)) apply_change(command::SetUser{std::move(user)});
     apply_change(command::ChangeAcls{.removed = {}, .added = read_fields<std::vector<auth::Acl>>(reader)});
-    for (auto& each : read_fields<std::vector<std::pair<QuotaEntity, QuotaValues>>>(reader))
-      quotas_.insert(std::move(each));
+    read_into(reader, quotas_);
   }
   if (version >= kStateVersionOfLevel4) load_level_4(reader);
   if (version >= kStateVersionOfLevel5) {
@@ -487,15 +471,8 @@ Status Catalog::load(ByteView state) {
 }
 
 void Catalog::load_level_4(ByteReader& reader) {
-  for (auto& [name, user] : users_) {
-    user.origin = read_fields<CredentialOrigin>(reader);
-    user.groups = read_fields<std::vector<std::string>>(reader);
-  }
-  for (auto& each : read_fields<std::vector<std::pair<std::string, Logouts>>>(reader))
-    logouts_.insert(std::move(each));
-  for (auto& each : read_fields<std::vector<std::pair<RaftGroupId, Placement>>>(reader))
-    placements_.insert(std::move(each));
-  draining_ = read_fields<std::vector<NodeId>>(reader);
+  for (auto& [name, user] : users_) read_into(reader, user.origin, user.groups);
+  read_into(reader, logouts_, placements_, draining_);
   for (Mirror& mirror : read_fields<std::vector<Mirror>>(reader))
     apply_change(command::SetMirror{std::move(mirror)});
   for (const auto& [id, source] : read_fields<std::vector<std::pair<TopicId, TopicSource>>>(reader)) {

@@ -13,14 +13,6 @@ constexpr std::size_t kAccessStepBytes = 64 * kKiB;
 constexpr std::size_t kAccessNotesMax = 100;
 constexpr std::size_t kCopiedUserBytesMax = 32 * kKiB;
 
-template <class Entry>
-std::vector<std::byte> encoded_fields(const Entry& entry) {
-  std::vector<std::byte> bytes;
-  ByteWriter writer(bytes);
-  write_fields(writer, entry);
-  return bytes;
-}
-
 // Decides which entries a mirror may write. Each *_problem() returns an empty text if the mirror may.
 struct AccessRules {
   const Catalog& catalog;
@@ -55,7 +47,7 @@ struct AccessRules {
       return bytes > 0 && each.stored_key.size() == bytes && each.server_key.size() == bytes &&
              each.iterations >= auth::kIterationsMin && each.iterations <= auth::kIterationsMax;
     };
-    if (encoded_fields(user).size() > kCopiedUserBytesMax ||
+    if (encode_fields(user).size() > kCopiedUserBytesMax ||
         !std::ranges::all_of(user.credentials, is_usable) ||
         !std::ranges::all_of(user.former, is_usable, &auth::FormerCredential::credential))
       return "this release cannot use the credentials";
@@ -75,7 +67,7 @@ class AccessSteps {
       steps.push_back({{mirror_}});
       bytes_ = 0;
     }
-    bytes_ += encoded_fields(entry).size();
+    bytes_ += encode_fields(entry).size();
     return steps.back().change;
   }
 
@@ -203,14 +195,11 @@ Validated validate_access_copy(const ValidationContext& context, const Catalog& 
 }
 
 std::vector<std::byte> encode(const AccessValues& values) {
-  return encoded_fields(values);
+  return encode_fields(values);
 }
 
 std::optional<AccessValues> decode_access_values(ByteView bytes) {
-  ByteReader reader(bytes);
-  auto values = read_fields<AccessValues>(reader);
-  if (!reader.at_end()) return std::nullopt;
-  return values;
+  return decode_fields<AccessValues>(bytes);
 }
 
 }  // namespace esc::catalog

@@ -17,11 +17,8 @@ bool is_well_formed(const LedGroup& led) {
 }  // namespace
 
 std::vector<std::byte> encode_node_report(const NodeReport& report) {
-  std::vector<std::byte> bytes;
+  auto bytes = encode_fields(report, report.lease, report.catalog_fence);
   ByteWriter writer(bytes);
-  write_fields(writer, report);
-  write_fields(writer, report.lease);
-  write_fields(writer, report.catalog_fence);
   for (const ReportedReplica& replica : report.replicas) write_fields(writer, replica.fence);
   return bytes;
 }
@@ -30,8 +27,7 @@ std::optional<NodeReport> decode_node_report(ByteView bytes) {
   ByteReader reader(bytes);
   auto report = read_fields<NodeReport>(reader);
   if (!reader.at_end()) {
-    report.lease = read_fields<LeaseState>(reader);
-    report.catalog_fence = read_fields<Fence>(reader);
+    read_into(reader, report.lease, report.catalog_fence);
     for (ReportedReplica& replica : report.replicas) replica.fence = read_fields<Fence>(reader);
   }
   if (reader.failed() || !std::ranges::all_of(report.led, is_well_formed)) return std::nullopt;

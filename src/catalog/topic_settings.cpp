@@ -1,4 +1,5 @@
 #include "esc/catalog/topic_settings.h"
+#include "esc/base/saved_text.h"
 
 #include <algorithm>
 
@@ -27,10 +28,7 @@ std::unexpected<Error> unknown_key(std::string_view key) {
 
 // Normalizes a value as Kafka does, by trimming spaces and converting booleans to lower case.
 std::string tidy(const TopicKey& key, std::string_view value) {
-  std::string text(trimmed(value));
-  if (key.type != ConfigType::boolean) return text;
-  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return text;
+  return key.type == ConfigType::boolean ? lower_case(trimmed(value)) : std::string(trimmed(value));
 }
 
 // Appends to or subtracts from a list. Appending an existing element or subtracting a missing one has no

@@ -77,8 +77,7 @@ wire::DescribeClusterRequest authorized_operations_request() {
 
 bool may_describe_cluster(const wire::DescribeClusterResponse& answer) {
   const std::int32_t operations = answer.cluster_authorized_operations;
-  return operations == wire::kNoAuthorizedOperations ||  // release 0.1.0 has no authorization
-         (static_cast<std::uint32_t>(operations) & auth::bit(auth::Operation::describe)) != 0;
+  return (static_cast<std::uint32_t>(operations) & auth::bit(auth::Operation::describe)) != 0;
 }
 
 void Contacts::update_from_metadata(const wire::MetadataResponse& metadata) {

@@ -1,7 +1,6 @@
 #include "token_source.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "esc/base/saved_text.h"
 #include "esc/base/text.h"
@@ -18,15 +17,7 @@ std::string path_of_file_url(std::string_view url) {
                                      : url.starts_with("file://")         ? "file://"
                                                                           : "file:")
                         .size());
-  std::string path;
-  while (!url.empty()) {
-    unsigned char byte = 0;
-    const bool escaped = url.size() >= 3 && url.front() == '%' &&
-                         std::from_chars(url.data() + 1, url.data() + 3, byte, 16).ptr == url.data() + 3;
-    path.push_back(escaped ? static_cast<char>(byte) : url.front());
-    url.remove_prefix(escaped ? 3 : 1);
-  }
-  return path;
+  return percent_decoded(url).value_or(std::string(url));
 }
 
 Result<std::string> read_token_file(std::string_view url) {

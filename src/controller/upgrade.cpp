@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "esc/base/byte_codec.h"
+#include "esc/base/fields.h"
 #include "esc/catalog/placement.h"
 #include "esc/peer/services.h"
 
@@ -58,9 +58,7 @@ void Upgrade::notify(Nanos now) {
   ByteWriter writer(reported_);
   for (const NodeFeatureLevel& node : nodes_) {
     if (node.seen_at == now || node.level_max == FeatureLevel(0)) continue;
-    writer.number(node.node.value());
-    writer.number(node.level_max.value());
-    writer.number((now - node.seen_at) / kMillisecond);
+    write_fields(writer, node.node, node.level_max, (now - node.seen_at) / kMillisecond);
   }
   if (reported_.empty()) return;
   for (const NodeFeatureLevel& node : nodes_) {

@@ -9,41 +9,11 @@ namespace esc::coord {
 namespace {
 
 void put_offsets(ByteWriter& writer, std::string_view group, const std::vector<OffsetToCommit>& offsets) {
-  writer.text(group);
-  writer.number(static_cast<std::uint32_t>(offsets.size()));
-  for (const OffsetToCommit& offset : offsets) {
-    writer.text(offset.topic);
-    writer.bytes(offset.topic_id.bytes);
-    writer.number(offset.known_at);
-    writer.number(offset.partition);
-    writer.number(offset.offset);
-    writer.number(offset.leader_epoch);
-    writer.text(offset.metadata);
+  write_fields(writer, group, static_cast<std::uint32_t>(offsets.size()));
+  for (const OffsetToCommit& each : offsets) {
+    write_fields(writer, each.topic, each.topic_id.bytes, each.known_at, each.partition, each.offset,
+                 each.leader_epoch, each.metadata);
   }
-}
-
-std::vector<std::byte> get_blob(ByteReader& reader) {
-  const ByteView bytes = reader.blob();
-  return {bytes.begin(), bytes.end()};
-}
-
-Member get_member(ByteReader& reader) {
-  Member member;
-  member.id = reader.text();
-  if (reader.number<std::uint8_t>() != 0) member.instance = reader.text();
-  member.client_id = reader.text();
-  member.client_host = reader.text();
-  member.session_timeout_ms = reader.number<std::int32_t>();
-  member.rebalance_timeout_ms = reader.number<std::int32_t>();
-  const std::uint32_t protocols = reader.count(8);
-  for (std::uint32_t i = 0; i < protocols && !reader.failed(); ++i) {
-    Protocol protocol;
-    protocol.name = reader.text();
-    protocol.metadata = get_blob(reader);
-    member.protocols.push_back(std::move(protocol));
-  }
-  member.assignment = get_blob(reader);
-  return member;
 }
 
 // Writes one bitmap per topic, which keeps any subset of a large topic compact.
@@ -80,54 +50,17 @@ Partitions get_partitions(ByteReader& reader) {
   return partitions;
 }
 
-ConsumerMember get_consumer(ByteReader& reader) {
-  ConsumerMember member;
-  static_cast<Member&>(member) = get_member(reader);
-  if (reader.number<std::uint8_t>() != 0) member.rack = reader.text();
-  member.topics = read_fields<std::vector<std::string>>(reader);
-  member.pattern = reader.text();
-  member.assignor = reader.text();
-  member.epoch = reader.number<std::int32_t>();
-  member.previous_epoch = reader.number<std::int32_t>();
-  member.assigned = get_partitions(reader);
-  member.revoking = get_partitions(reader);
-  return member;
-}
-
 }  // namespace
 
-void put_member(ByteWriter& writer, const Member& member) {
-  writer.text(member.id);
-  writer.number(static_cast<std::uint8_t>(member.instance.has_value()));
-  if (member.instance) writer.text(*member.instance);
-  writer.text(member.client_id);
-  writer.text(member.client_host);
-  writer.number(member.session_timeout_ms);
-  writer.number(member.rebalance_timeout_ms);
-  writer.number(static_cast<std::uint32_t>(member.protocols.size()));
-  for (const Protocol& protocol : member.protocols) {
-    writer.text(protocol.name);
-    writer.blob(protocol.metadata);
-  }
-  writer.blob(member.assignment);
-}
-
 void put_consumer(ByteWriter& writer, const ConsumerMember& member) {
-  put_member(writer, member);
-  writer.number(static_cast<std::uint8_t>(member.rack.has_value()));
-  if (member.rack) writer.text(*member.rack);
-  write_fields(writer, member.topics);
-  writer.text(member.pattern);
-  writer.text(member.assignor);
-  writer.number(member.epoch);
-  writer.number(member.previous_epoch);
+  write_fields(writer, member);
   put_partitions(writer, member.assigned);
   put_partitions(writer, member.revoking);
 }
 
 void get_members(ByteReader& reader, StoredGroup& group) {
   for (std::uint32_t left = reader.count(1); left > 0 && !reader.failed(); --left) {
-    Member member = get_member(reader);
+    auto member = read_fields<Member>(reader);
     std::string id = member.id;
     group.members.insert_or_assign(std::move(id), std::move(member));
   }
@@ -135,7 +68,9 @@ void get_members(ByteReader& reader, StoredGroup& group) {
 
 void get_consumers(ByteReader& reader, StoredGroup& group) {
   for (std::uint32_t left = reader.count(1); left > 0 && !reader.failed(); --left) {
-    ConsumerMember member = get_consumer(reader);
+    auto member = read_fields<ConsumerMember>(reader);
+    member.assigned = get_partitions(reader);
+    member.revoking = get_partitions(reader);
     std::string id = member.id;
     group.consumers.insert_or_assign(std::move(id), std::move(member));
   }
@@ -143,24 +78,13 @@ void get_consumers(ByteReader& reader, StoredGroup& group) {
 
 void encode_members(const Generation& generation, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  write_fields(writer, CommandKind::members);
-  writer.text(generation.group);
-  writer.number(generation.generation);
-  writer.text(generation.protocol_type);
-  writer.text(generation.protocol_name);
-  writer.text(generation.leader);
-  writer.number(static_cast<std::uint32_t>(generation.members.size()));
-  for (const Member* member : generation.members) put_member(writer, *member);
+  write_fields(writer, CommandKind::members, generation.group, generation.generation,
+               generation.protocol_type, generation.protocol_name, generation.leader, generation.members);
 }
 
 void encode_consumers(const ConsumerChange& change, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  write_fields(writer, CommandKind::consumers);
-  writer.text(change.group);
-  writer.number(change.epoch);
-  writer.number(change.known_at);
-  writer.number(static_cast<std::uint32_t>(change.gone.size()));
-  for (const std::string_view id : change.gone) writer.text(id);
+  write_fields(writer, CommandKind::consumers, change.group, change.epoch, change.known_at, change.gone);
   writer.number(static_cast<std::uint32_t>(change.changed.size()));
   for (const ConsumerMember* member : change.changed) put_consumer(writer, *member);
 }
@@ -176,72 +100,53 @@ void encode_commit(std::string_view group, const std::vector<OffsetToCommit>& of
 void encode_forget(std::string_view group, const std::vector<OffsetName>& offsets,
                    std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  write_fields(writer, CommandKind::forget);
-  writer.text(group);
-  writer.number(static_cast<std::uint32_t>(offsets.size()));
-  for (const OffsetName& offset : offsets) {
-    writer.text(offset.topic);
-    writer.number(offset.partition);
-  }
+  write_fields(writer, CommandKind::forget, group, static_cast<std::uint32_t>(offsets.size()));
+  for (const OffsetName& offset : offsets) write_fields(writer, offset.topic, offset.partition);
 }
 
 void encode_remove(std::string_view group, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  write_fields(writer, CommandKind::remove);
-  writer.text(group);
+  write_fields(writer, CommandKind::remove, group);
 }
 
 void encode_expire(std::int64_t until_ms, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  write_fields(writer, CommandKind::expire);
-  writer.number(until_ms);
+  write_fields(writer, CommandKind::expire, until_ms);
 }
 
 void encode_copy(std::string_view group, const CopyMark& mark, bool reclaims,
                  const std::vector<OffsetToCommit>& offsets, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  write_fields(writer, CommandKind::copy);
-  write_fields(writer, mark);
-  writer.number(static_cast<std::uint8_t>(reclaims));
+  write_fields(writer, CommandKind::copy, mark, reclaims);
   put_offsets(writer, group, offsets);
 }
 
 void encode_release(std::string_view group, std::vector<std::byte>& out) {
   ByteWriter writer(out);
-  write_fields(writer, CommandKind::release);
-  writer.text(group);
+  write_fields(writer, CommandKind::release, group);
 }
 
 std::optional<State::Decoded> State::decode(ByteView bytes) {
   ByteReader reader(bytes);
   Decoded command;
+  StoredGroup& group = command.members;
   command.kind = static_cast<CommandKind>(reader.number<std::uint8_t>());
   switch (command.kind) {
-    case CommandKind::members: {
-      command.group = reader.text();
-      command.members.generation = reader.number<std::int32_t>();
-      command.members.protocol_type = reader.text();
-      command.members.protocol_name = reader.text();
-      command.members.leader = reader.text();
-      get_members(reader, command.members);
+    case CommandKind::members:
+      read_into(reader, command.group, group.generation, group.protocol_type, group.protocol_name,
+                group.leader);
+      get_members(reader, group);
       break;
-    }
-    case CommandKind::consumers: {
-      command.group = reader.text();
-      command.members.generation = reader.number<std::int32_t>();
-      command.members.known_at = reader.number<std::uint64_t>();
-      command.gone = read_fields<std::vector<std::string>>(reader);
-      get_consumers(reader, command.members);
+    case CommandKind::consumers:
+      read_into(reader, command.group, group.generation, group.known_at, command.gone);
+      get_consumers(reader, group);
       break;
-    }
     case CommandKind::stage:
     case CommandKind::copy:
     case CommandKind::commit: {
       if (command.kind == CommandKind::stage) command.producer = reader.number<std::int64_t>();
-      if (command.kind == CommandKind::copy) command.mark = read_fields<CopyMark>(reader);
-      command.reclaims = command.kind == CommandKind::copy && reader.number<std::uint8_t>() != 0;
-      command.group = reader.text();
-      command.offsets = read_fields<std::vector<Decoded::Offset>>(reader);
+      if (command.kind == CommandKind::copy) read_into(reader, command.mark, command.reclaims);
+      read_into(reader, command.group, command.offsets);
       break;
     }
     case CommandKind::forget: {
@@ -249,8 +154,7 @@ std::optional<State::Decoded> State::decode(ByteView bytes) {
       const std::uint32_t count = reader.count(8);
       for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {
         Decoded::Offset& offset = command.offsets.emplace_back();
-        offset.topic = reader.text();
-        offset.partition = reader.number<std::int32_t>();
+        read_into(reader, offset.topic, offset.partition);
       }
       break;
     }

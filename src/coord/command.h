@@ -49,7 +49,6 @@ struct State::Decoded {
   bool reclaims = false;
 };
 
-void put_member(ByteWriter& writer, const Member& member);
 void put_consumer(ByteWriter& writer, const ConsumerMember& member);
 // These two read a list of members into `group`.
 void get_members(ByteReader& reader, StoredGroup& group);

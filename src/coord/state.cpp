@@ -51,60 +51,26 @@ std::uint64_t group_bytes(const std::string& name, const StoredGroup& group) {
 }
 
 void put_group(ByteWriter& writer, const std::string& name, const StoredGroup& group) {
-  writer.text(name);
-  writer.number(group.generation);
-  writer.text(group.protocol_type);
-  writer.text(group.protocol_name);
-  writer.text(group.leader);
-  writer.number(group.empty_since_ms);
-  writer.number(static_cast<std::uint32_t>(group.members.size()));
-  for (const auto& [id, member] : group.members) put_member(writer, member);
-  write_fields(writer, group.assigned_here);
-  writer.number(group.known_at);
-  writer.number(static_cast<std::uint32_t>(group.consumers.size()));
+  write_fields(writer, name, group.generation, group.protocol_type, group.protocol_name, group.leader,
+               group.empty_since_ms, static_cast<std::uint32_t>(group.members.size()));
+  for (const auto& [id, member] : group.members) write_fields(writer, member);
+  write_fields(writer, group.assigned_here, group.known_at,
+               static_cast<std::uint32_t>(group.consumers.size()));
   for (const auto& [id, member] : group.consumers) put_consumer(writer, member);
-  write_fields(writer, group.copy);
-  writer.number(group.released_by);
-  writer.number(static_cast<std::uint32_t>(group.topics.size()));
-  for (const auto& [topic, offsets] : group.topics) {
-    writer.text(topic);
-    writer.bytes(offsets.topic_id.bytes);
-    writer.number(offsets.known_at);
-    write_fields(writer, offsets.partitions);
-  }
-}
-
-TopicOffsets get_topic(ByteReader& reader) {
-  TopicOffsets topic;
-  topic.topic_id.bytes = read_fields<decltype(wire::Uuid::bytes)>(reader);
-  topic.known_at = reader.number<std::uint64_t>();
-  for (auto& [partition, offset] : read_fields<std::vector<std::pair<std::int32_t, CommittedOffset>>>(reader))
-    topic.partitions[partition] = std::move(offset);
-  return topic;
+  write_fields(writer, group.copy, group.released_by, group.topics);
 }
 
 StoredGroup get_group(ByteReader& reader, std::uint32_t version) {
   StoredGroup group;
-  group.generation = reader.number<std::int32_t>();
-  group.protocol_type = reader.text();
-  group.protocol_name = reader.text();
-  group.leader = reader.text();
-  group.empty_since_ms = reader.number<std::int64_t>();
+  read_into(reader, group.generation, group.protocol_type, group.protocol_name, group.leader,
+            group.empty_since_ms);
   get_members(reader, group);
   if (version >= 2) {
-    group.assigned_here = read_fields<bool>(reader);
-    group.known_at = reader.number<std::uint64_t>();
+    read_into(reader, group.assigned_here, group.known_at);
     get_consumers(reader, group);
   }
-  if (version >= 4) {
-    group.copy = read_fields<CopyMark>(reader);
-    group.released_by = reader.number<std::uint64_t>();
-  }
-  const std::uint32_t topics = reader.count(32);
-  for (std::uint32_t i = 0; i < topics && !reader.failed(); ++i) {
-    std::string name = reader.text();
-    group.topics.insert_or_assign(std::move(name), get_topic(reader));
-  }
+  if (version >= 4) read_into(reader, group.copy, group.released_by);
+  read_into(reader, group.topics);
   return group;
 }
 

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "esc/base/assert.h"
+#include "esc/base/fields.h"
 #include "esc/base/log_time.h"
 
 namespace esc::dedup {
@@ -133,19 +134,12 @@ std::vector<std::uint64_t> Window::live() const {
 
 void Window::save(std::vector<std::byte>& out) const {
   ByteWriter writer(out);
-  writer.number(kStateVersion);
-  writer.number(time_);
-  writer.number(limits_.window_ms);
-  writer.number(limits_.bytes_max);
-  writer.number(next_serial_);
-  writer.number(static_cast<std::uint32_t>(generations_.size()));
+  write_fields(writer, kStateVersion, time_, limits_.window_ms, limits_.bytes_max, next_serial_,
+               static_cast<std::uint32_t>(generations_.size()));
   for (const auto& generation : generations_) {
     ESC_ASSERT(generation->flushed() == generation->count());
-    writer.number(generation->serial());
-    writer.number(generation->base_offset().value());
-    writer.number(generation->base_time());
-    writer.number(generation->count());
-    writer.number(generation->flushed_crc());
+    write_fields(writer, generation->serial(), generation->base_offset(), generation->base_time(),
+                 generation->count(), generation->flushed_crc());
   }
 }
 
@@ -154,10 +148,7 @@ Status Window::load(ByteView state) {
   ByteReader reader(state);
   if (reader.number<std::uint8_t>() != kStateVersion)
     return fail(Errc::unsupported, "the deduplication state has an unknown version");
-  time_ = reader.number<WallMs>();
-  limits_.window_ms = reader.number<std::int64_t>();
-  limits_.bytes_max = reader.number<std::uint64_t>();
-  next_serial_ = reader.number<std::uint64_t>();
+  read_into(reader, time_, limits_.window_ms, limits_.bytes_max, next_serial_);
   const std::uint32_t count = reader.count(kFileStateBytes);
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto serial = reader.number<std::uint64_t>();

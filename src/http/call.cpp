@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <iterator>
 
 #include "esc/base/quantity.h"
@@ -45,23 +44,6 @@ std::string percent_encoded(std::string_view text) {
         (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || kPlain.contains(c);
     if (plain) out.push_back(c);
     if (!plain) fmt::format_to(std::back_inserter(out), "%{:02X}", static_cast<std::uint8_t>(c));
-  }
-  return out;
-}
-
-std::optional<std::string> percent_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      out.push_back(text[at]);
-      continue;
-    }
-    unsigned value = 0;
-    const std::string_view digits = text.substr(at + 1, 2);
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-    if (digits.size() < 2 || error != std::errc() || end != digits.data() + 2) return std::nullopt;
-    out.push_back(static_cast<char>(value));
-    at += 2;
   }
   return out;
 }

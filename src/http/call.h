@@ -51,7 +51,5 @@ using HandlerResult = Outcome<ops::HttpResponse>;
 [[nodiscard]] Outcome<std::int32_t> index_of(const std::string& text, std::string_view what);
 
 [[nodiscard]] std::string percent_encoded(std::string_view text);
-// Returns nullopt if a % is not followed by two hexadecimal digits.
-[[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 
 }  // namespace esc::http

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "auth/guard.h"
+#include "esc/base/text.h"
 #include "handlers.h"
 
 namespace esc::http {

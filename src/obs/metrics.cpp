@@ -245,16 +245,21 @@ void Registry::write_prometheus(std::string& out) const {
   }
 }
 
-std::uint64_t Registry::counter_total(std::string_view name) const {
-  std::uint64_t total = 0;
+template <class Kind>
+void Registry::each_cell(std::string_view name, const auto& visit) const {
   for (const Family* family = families_.first(); family != nullptr;
        family = GrowingList<Family>::next_of(*family)) {
     if (family->name != name) continue;
     for (const Series* series = family->series.first(); series != nullptr;
          series = GrowingList<Series>::next_of(*series)) {
-      if (const auto* counter = std::get_if<Counter*>(&series->cell)) total += (*counter)->value();
+      if (const auto* cell = std::get_if<Kind*>(&series->cell)) visit(**cell, series->labels);
     }
   }
+}
+
+std::uint64_t Registry::counter_total(std::string_view name) const {
+  std::uint64_t total = 0;
+  each_cell<Counter>(name, [&](const Counter& counter, const auto&) { total += counter.value(); });
   return total;
 }
 
@@ -262,28 +267,14 @@ std::int64_t Registry::gauge_max(std::string_view name, const Label& label) cons
   std::string wanted;
   if (!label.first.empty()) render_labels(wanted, {label});
   std::int64_t highest = Gauge::kUnknown;
-  for (const Family* family = families_.first(); family != nullptr;
-       family = GrowingList<Family>::next_of(*family)) {
-    if (family->name != name) continue;
-    for (const Series* series = family->series.first(); series != nullptr;
-         series = GrowingList<Series>::next_of(*series)) {
-      if (const auto* gauge = std::get_if<Gauge*>(&series->cell);
-          gauge != nullptr && series->labels.contains(wanted))
-        highest = std::max(highest, (*gauge)->value());
-    }
-  }
+  each_cell<Gauge>(name, [&](const Gauge& gauge, const std::string& labels) {
+    if (labels.contains(wanted)) highest = std::max(highest, gauge.value());
+  });
   return highest;
 }
 
 void Registry::add_histogram(std::string_view name, Histogram& total) const {
-  for (const Family* family = families_.first(); family != nullptr;
-       family = GrowingList<Family>::next_of(*family)) {
-    if (family->name != name) continue;
-    for (const Series* series = family->series.first(); series != nullptr;
-         series = GrowingList<Series>::next_of(*series)) {
-      if (const auto* histogram = std::get_if<Histogram*>(&series->cell)) total.merge(**histogram);
-    }
-  }
+  each_cell<Histogram>(name, [&](const Histogram& histogram, const auto&) { total.merge(histogram); });
 }
 
 }  // namespace esc::obs

@@ -186,7 +186,6 @@ void Applier::delete_partition(PartitionId id, std::optional<Index> at) {
   if (partition == nullptr) return;
   parts_.checkpointer.state().before_deleting(*partition);
   partition->mark_deleted();
-  parts_.derived_state.branches().forget(*partition);
   parts_.derived_state.producers().forget(id);
   parts_.segments.drop(partition->backlog());
   // Uncommitted batches no longer need to be written.

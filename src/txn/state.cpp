@@ -14,12 +14,7 @@ constexpr std::uint64_t kRecordBytes = 320;
 }  // namespace
 
 std::vector<std::byte> encode_command(const Record& record, std::uint64_t ends) {
-  std::vector<std::byte> command;
-  ByteWriter writer(command);
-  writer.number(kVersion);
-  writer.number(ends);
-  write_fields(writer, record);
-  return command;
+  return encode_fields(kVersion, ends, record);
 }
 
 bool State::apply(Index index, WallMs timestamp, ByteView command) {
@@ -68,9 +63,7 @@ void State::remove(std::string_view id) {
 void State::append_header(std::vector<std::byte>& out) const {
   if (applied_ == Index(0)) return;
   ByteWriter writer(out);
-  writer.number(kVersion);
-  writer.number(applied_.value());
-  writer.number(ends_);
+  write_fields(writer, kVersion, applied_, ends_);
 }
 
 void State::append_id(std::string_view id, std::vector<std::byte>& out) const {

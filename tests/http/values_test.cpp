@@ -9,6 +9,7 @@
 #include "esc/async_client/produce.h"
 #include "esc/base/base64.h"
 #include "esc/base/sorting.h"
+#include "esc/base/text.h"
 
 namespace esc::http {
 namespace {

@@ -297,7 +297,7 @@ TEST(StateSaver, a_snapshot_carries_the_state_file_and_the_leader_replaces_a_dam
   }
 }
 
-TEST(TransactionLimits, count_open_and_aborted_transactions_and_name_the_oldest_open_one) {
+TEST(TransactionLimits, count_open_transactions_and_name_the_oldest_one) {
   SavedGroup world(1);
   Participant& participant = world.group->participant();
   for (const std::int64_t producer : {7, 5})
@@ -305,11 +305,9 @@ TEST(TransactionLimits, count_open_and_aborted_transactions_and_name_the_oldest_
         world.turn_until([&] { return participant.enter({.owner = {producer, 0}, .id = {}}).has_value(); }));
   world.abort_in(PartitionId(1));
   world.checkpoint();
-  const auto [open, event_ids, aborted] = participant.take_uses();
+  const auto [open, event_ids] = participant.take_uses();
   EXPECT_EQ(std::pair(open.used, open.maximum), std::pair(std::uint64_t{2}, std::uint64_t{100'000}));
   EXPECT_EQ(event_ids.maximum, 2'000'000u);
-  EXPECT_EQ(aborted.used, 1u);
-  EXPECT_EQ(aborted.maximum, 0u) << "feature level 4 has no limit";
   EXPECT_EQ(participant.largest_open(), 7);
 }
 

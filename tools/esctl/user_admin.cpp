@@ -28,9 +28,7 @@ struct Salt {
   std::int32_t iterations = auth::kIterationsMin;
 };
 
-Status change(Client& client, UserChange request, std::string_view what) {
-  const bool changes_groups = !request.groups_added.empty() || !request.groups_removed.empty();
-  if (changes_groups) request.action = static_cast<std::int8_t>(request.action + UserChange::kWithGroups);
+Status change(Client& client, const UserChange& request, std::string_view what) {
   const auto reply = client.call<wire::AlterUserResponse>(request);
   if (!reply) return std::unexpected(reply.error());
   if (reply->message.error_code == wire::ErrorCode::none) return {};

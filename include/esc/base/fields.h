@@ -9,7 +9,7 @@
 //
 // Integers are little-endian. Enums and strong integers use their underlying type, a bool takes one byte, and
 // a double is stored as its bit pattern. Strings, lists and views have a u32 length prefix. Fixed byte arrays
-// have none.
+// have none. An optional begins with a bool, and a map is a list of pairs.
 #pragma once
 
 #include <algorithm>
@@ -29,6 +29,10 @@ concept StrongInteger = requires { typename T::rep; };
 template <class T>
 concept List = requires { typename T::allocator_type; };
 template <class T>
+concept Optional = requires(const T& value) { value.has_value(); };
+template <class T>
+concept Map = requires { typename T::mapped_type; };
+template <class T>
 concept ByteArray = requires(const T& value) { value.data(); };
 template <class T>
 concept Pair = requires(const T& value) { value.second; };
@@ -47,8 +51,13 @@ void write_fields(ByteWriter& writer, const T& value) {
     writer.number(std::to_underlying(value));
   } else if constexpr (detail::StrongInteger<T>) {
     writer.number(value.value());
-  } else if constexpr (std::same_as<T, std::string>) {
+  } else if constexpr (std::same_as<T, std::string> || std::same_as<T, std::string_view>) {
     writer.text(value);
+  } else if constexpr (std::is_pointer_v<T>) {
+    each(*value);
+  } else if constexpr (detail::Optional<T>) {
+    each(value.has_value());
+    if (value) each(*value);
   } else if constexpr (std::same_as<T, std::vector<std::byte>> || std::same_as<T, ByteView>) {
     writer.blob(value);
   } else if constexpr (detail::List<T>) {
@@ -61,6 +70,12 @@ void write_fields(ByteWriter& writer, const T& value) {
   } else {
     T::describe(each, value);
   }
+}
+
+template <class... T>
+  requires(sizeof...(T) > 1)
+void write_fields(ByteWriter& writer, const T&... fields) {
+  (write_fields(writer, fields), ...);
 }
 
 // Decodes a T. The caller must check reader.failed() afterward.
@@ -84,7 +99,12 @@ template <class T>
     return T(blob.begin(), blob.end());
   } else {
     T value{};
-    if constexpr (detail::List<T>) {
+    if constexpr (detail::Optional<T>) {
+      if (read_fields<bool>(reader)) each(value.emplace());
+    } else if constexpr (detail::Map<T>) {
+      for (std::uint32_t left = reader.count(1); left > 0 && !reader.failed(); --left)
+        each(value[read_fields<typename T::key_type>(reader)]);
+    } else if constexpr (detail::List<T>) {
       const std::uint32_t count = reader.count(1);
       for (std::uint32_t i = 0; i < count && !reader.failed(); ++i)
         value.push_back(read_fields<typename T::value_type>(reader));
@@ -108,7 +128,7 @@ template <class... T>
 [[nodiscard]] std::vector<std::byte> encode_fields(const T&... fields) {
   std::vector<std::byte> bytes;
   ByteWriter writer(bytes);
-  (write_fields(writer, fields), ...);
+  write_fields(writer, fields...);
   return bytes;
 }
 

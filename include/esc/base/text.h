@@ -12,6 +12,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -45,6 +46,8 @@ void append_escaped(std::string& out, TextPlace place, std::string_view text);
 // Returns two hexadecimal digits for each byte.
 [[nodiscard]] std::string in_hex(std::string_view bytes);
 
+// Decodes the %HH escapes of a URL. Returns nullopt if one is malformed.
+[[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 // Truncates `text` to at most `bytes` without splitting a UTF-8 character.
 [[nodiscard]] std::string_view cut(std::string_view text, std::size_t bytes);
 

@@ -26,9 +26,8 @@ enum class Limit : std::uint8_t {
   consumer_group_bytes,
   transactional_id_bytes,
   connections,
-  open_transactions,  // this value and the next two follow the order of replica::Participant::Uses
+  open_transactions,  // this value and the next follow the order of replica::Participant::Uses
   transaction_event_ids,
-  aborted_transactions,
   producers,
   event_ids,
   users,
@@ -42,7 +41,7 @@ enum class Limit : std::uint8_t {
   http_users,
   http_consumers,
 };
-inline constexpr std::size_t kLimitCount = 22;
+inline constexpr std::size_t kLimitCount = 21;
 
 struct LimitUse {
   std::string_view name;  // the label in the metrics

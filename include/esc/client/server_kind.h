@@ -6,7 +6,7 @@
 namespace esc::client {
 
 struct ServerKind {
-  // True for escd from feature level 2 on. Kafka closes the connection at a request for one of escd's own
+  // True for escd. Kafka closes the connection at a request for one of escd's own
   // APIs.
   bool is_escd = false;
   std::int16_t metadata_version = 0;  // of Kafka with KRaft

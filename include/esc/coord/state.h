@@ -42,6 +42,7 @@ struct Protocol {
   std::string name;
   std::vector<std::byte> metadata;
   bool operator==(const Protocol&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.name, self.metadata); }
 };
 
 struct Member {
@@ -54,6 +55,10 @@ struct Member {
   std::vector<Protocol> protocols;  // in the member's order of preference
   std::vector<std::byte> assignment;
   bool operator==(const Member&) const = default;
+  static void describe(auto& fields, auto& self) {
+    fields(self.id, self.instance, self.client_id, self.client_host, self.session_timeout_ms,
+           self.rebalance_timeout_ms, self.protocols, self.assignment);
+  }
 };
 
 // A member of a KIP-848 group. During a migration, such a group can also have members that use the classic
@@ -70,6 +75,11 @@ struct ConsumerMember : Member {
   Partitions revoking;  // partitions that the member must release before another member gets them
   [[nodiscard]] bool classic() const { return !protocols.empty(); }
   bool operator==(const ConsumerMember&) const = default;
+  // Omits the partitions, which put_consumer() writes as bitmaps.
+  static void describe(auto& fields, auto& self) {
+    Member::describe(fields, self);
+    fields(self.rack, self.topics, self.pattern, self.assignor, self.epoch, self.previous_epoch);
+  }
 };
 inline constexpr std::int32_t kEpochAway = -2;  // marks a static member that has left temporarily
 
@@ -87,6 +97,9 @@ struct TopicOffsets {
   wire::Uuid topic_id;         // ensures that a recreated topic does not inherit the offsets
   std::uint64_t known_at = 0;  // version of the catalog (cluster metadata) at the time of the commit
   std::map<std::int32_t, CommittedOffset> partitions;
+  static void describe(auto& fields, auto& self) {
+    fields(self.topic_id.bytes, self.known_at, self.partitions);
+  }
 };
 
 // Identifies the mirror that owns a consumer group, and its last round (docs/decisions/0071-mirrors.md).

@@ -160,6 +160,8 @@ class Registry {
   Family& family(std::string_view name, std::string_view help, Unit unit);
   void* allocate(const Scope* owner, std::size_t bytes);
 
+  template <class Kind>
+  void each_cell(std::string_view name, const auto& visit) const;
   static void write_series(std::string& out, const Family& family, const Series& series);
 
   std::mutex mutex_;  // guards the members below during registration; readers traverse families_ without it

@@ -45,13 +45,13 @@ class Participant {
   // The usage of one of the Raft group's transaction limits.
   struct Use {
     std::uint64_t used = 0;
-    std::uint64_t maximum = 0;  // 0 if unlimited
+    std::uint64_t maximum = 0;
     std::uint64_t rejections = 0;
     std::int64_t rejected = -1;  // producer id of the last rejected request
   };
-  // One element per limit, in this order: the number of open transactions, the number of event ids (record
-  // deduplication keys) in open transactions, and the number of aborted transactions still tracked.
-  using Uses = std::array<Use, 3>;
+  // One element per limit, in this order: the open transactions, and their event ids (record deduplication
+  // keys).
+  using Uses = std::array<Use, 2>;
   // Returns the usage of each transaction limit and resets the rejection counts.
   [[nodiscard]] virtual Uses take_uses() = 0;
   // Returns the producer id of the open transaction with the most event ids, or -1 if none is open. The

@@ -111,6 +111,7 @@ struct EpochStart {
   std::int32_t epoch = -1;
   Offset start;
   bool operator==(const EpochStart&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.epoch, self.start); }
 };
 
 // The end of a leader epoch (KIP-101), which is the offset after its last record. Both fields are -1 if the

@@ -20,10 +20,7 @@ std::vector<std::byte> AddressReporter::next_update(const View& view) {
       known != nullptr && known->has_addresses_of(own_) && (own_.rack.empty() || known->rack == own_.rack);
   if (listed || view.now < next_update_) return {};
   next_update_ = view.now + (view.list->nodes.empty() ? kUnseen : kUntilTaken);
-  std::vector<std::byte> payload;
-  ByteWriter writer(payload);
-  write_fields(writer, NodeList{.nodes = {own_}, .removed = {}});
-  return payload;
+  return encode_fields(NodeList{.nodes = {own_}, .removed = {}});
 }
 
 }  // namespace esc::broker

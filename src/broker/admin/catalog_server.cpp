@@ -41,10 +41,7 @@ void CatalogServer::respond(const Waiting& waiting, Nanos now, Term term) {
   response.term = term;
   response.level = context_.cluster().level();
   if (response.snapshot.total_bytes > 0) drop_snapshot_at_ = now + 2 * kSecond;
-  std::vector<std::byte> payload;
-  ByteWriter writer(payload);
-  write_fields(writer, response);
-  rpc_.respond(waiting.caller, payload);
+  rpc_.respond(waiting.caller, encode_fields(response));
 }
 
 }  // namespace esc::broker

@@ -131,10 +131,7 @@ NodeId RemoteCatalog::choose_source() const {
 void RemoteCatalog::request_changes() {
   catalog::TransferRequest request = receiver_.request(own());
   request.level = std::max(level_, context_.cluster().level());
-  std::vector<std::byte> payload;
-  ByteWriter writer(payload);
-  write_fields(writer, request);
-  fetch_ = rpc_.call({catalog::kCatalogGroup, source_}, kFetchCatalog, std::move(payload),
+  fetch_ = rpc_.call({catalog::kCatalogGroup, source_}, kFetchCatalog, encode_fields(request),
                      std::bind_front(&RemoteCatalog::on_changes, this));
 }
 

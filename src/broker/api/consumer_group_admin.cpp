@@ -7,6 +7,7 @@
 #include "../core/access.h"
 #include "../groups/coordinators.h"
 #include "../requests/respond.h"
+#include "esc/base/saved_text.h"
 #include "esc/base/text.h"
 #include "esc/wire/api/delete_groups.h"
 #include "esc/wire/api/describe_groups.h"
@@ -126,16 +127,10 @@ struct ListState {
 };
 
 // Compares case-insensitively, as Kafka does for these filters.
-bool same_word(std::string_view one, std::string_view other) {
-  const auto lower = [](char letter) {
-    return letter >= 'A' && letter <= 'Z' ? letter + ('a' - 'A') : letter;
-  };
-  return std::ranges::equal(one, other, {}, lower, lower);
-}
-
 bool wanted(const std::vector<std::string>& words, std::string_view word) {
-  return words.empty() ||
-         std::ranges::any_of(words, [word](const std::string& each) { return same_word(each, word); });
+  return words.empty() || std::ranges::any_of(words, [word](const std::string& each) {
+           return equals_ignoring_case(each, word);
+         });
 }
 
 void respond_to_list(Broker& broker, Request& request, const ListState& state) {

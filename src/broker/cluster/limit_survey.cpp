@@ -117,11 +117,8 @@ void LimitSurvey::measure_transactions(replica::Participant& participant) {
   const replica::Participant::Uses uses = participant.take_uses();
   for (std::size_t i = 0; i < uses.size(); ++i) {
     const Limit limit = limit_after(Limit::open_transactions, i);
-    limits.measure(limit, uses[i].used, uses[i].maximum, [&] {
-      return limit == Limit::aborted_transactions
-                 ? std::string()
-                 : "producer id " + std::to_string(participant.largest_open());
-    });
+    limits.measure(limit, uses[i].used, uses[i].maximum,
+                   [&] { return "producer id " + std::to_string(participant.largest_open()); });
     if (uses[i].rejections > 0)
       limits.reject(limit, "producer id " + std::to_string(uses[i].rejected), uses[i].rejections);
   }

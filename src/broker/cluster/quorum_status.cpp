@@ -57,10 +57,7 @@ void request_quorum(peer::Rpc& rpc, std::function<void(const QuorumView&)> done)
 void report_quorum(CoreContext& context, peer::Rpc& rpc, const replica::RaftGroup& group,
                    const NodeReports& reports, const peer::RpcCaller& caller) {
   if (!group.leading()) return;  // the caller resends to the next leader
-  std::vector<std::byte> response;
-  ByteWriter writer(response);
-  write_fields(writer, quorum_of(context, group.core(), reports));
-  rpc.respond(caller, response);
+  rpc.respond(caller, encode_fields(quorum_of(context, group.core(), reports)));
 }
 
 }  // namespace esc::broker

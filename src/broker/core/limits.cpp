@@ -15,7 +15,6 @@ constexpr std::array<std::string_view, kLimitCount> kLimitNames = {
     "connections",
     "open_transactions",
     "transaction_event_ids",
-    "aborted_transactions",
     "producers",
     "event_ids",
     "users",

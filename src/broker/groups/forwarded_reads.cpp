@@ -21,9 +21,7 @@ bool ForwardedReads::forward(CoordinatorCall& call) {
   if (context_.shutting_down()) return false;
   const std::optional<OffsetReader> reader = call.offset_reader();
   if (!reader || std::exchange(call.forwarded, true)) return false;
-  std::vector<std::byte> request;
-  ByteWriter writer(request);
-  write_fields(writer, *reader);
+  auto request = encode_fields(*reader);
   if (request.size() > kForwardedBytesMax) return false;
   const Read read{.call = &call, .deadline = context_.env().clock.now() + kTimeout, .response = {}};
   rpc_.call({.group = call.group}, kReadIndex, std::move(request),
@@ -59,10 +57,8 @@ void ForwardedReads::on_request(replica::RaftGroup& group, const peer::RpcCaller
 bool ForwardedReads::respond(const Confirmation& confirmation) {
   if (!confirmation.outcome) return false;
   if (*confirmation.outcome != Errc::ok) return true;
-  std::vector<std::byte> payload;
-  ByteWriter writer(payload);
-  write_fields(writer, Response{confirmation.code, confirmation.group->commit_index()});
-  rpc_.respond(confirmation.caller, payload);
+  rpc_.respond(confirmation.caller,
+               encode_fields(Response{confirmation.code, confirmation.group->commit_index()}));
   return true;
 }
 

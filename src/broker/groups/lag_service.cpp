@@ -16,10 +16,7 @@ struct LagService::Survey final : LagSurvey, RouterOwned {
     --service.in_progress_;
     LagResults results;
     for (const LagItem& item : items) results.emplace_back(item.code, item);
-    std::vector<std::byte> payload;
-    ByteWriter writer(payload);
-    write_fields(writer, results);
-    service.rpc_.respond(caller, payload);
+    service.rpc_.respond(caller, encode_fields(results));
   }
 
   LagService& service;

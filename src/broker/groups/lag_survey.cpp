@@ -156,9 +156,7 @@ void LagSurvey::ask_leader(peer::Rpc& rpc, std::vector<LagItem*> asked, std::siz
   LagRequest request{.batch_bytes_max = static_cast<std::uint32_t>(batch_bytes_max)};
   for (const LagItem* const item : asked)
     request.positions.push_back({item->partition, item->committed.offset});
-  std::vector<std::byte> payload;
-  ByteWriter writer(payload);
-  write_fields(writer, request);
+  auto payload = encode_fields(request);
   gather_.hold();
   const peer::RpcAddress leader{.group = asked.front()->group};
   rpc.call(leader, kMeasureLag, std::move(payload),

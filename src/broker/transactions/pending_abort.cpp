@@ -23,11 +23,8 @@ struct AbortMessage {
 }  // namespace
 
 std::vector<std::byte> encode_abort(const PendingAbort& state) {
-  std::vector<std::byte> payload;
-  ByteWriter writer(payload);
-  write_fields(writer, AbortMessage{state.owner, state.was_open, state.outcome.has_value(),
+  return encode_fields(AbortMessage{state.owner, state.was_open, state.outcome.has_value(),
                                     state.outcome.value_or(wire::ErrorCode::none)});
-  return payload;
 }
 
 std::optional<PendingAbort> decode_abort(ByteView payload) {

@@ -12,6 +12,7 @@
 #include "esc/base/base64.h"
 #include "esc/base/quantity.h"
 #include "esc/base/saved_text.h"
+#include "esc/base/text.h"
 
 namespace esc::http {
 

@@ -11,6 +11,7 @@
 
 #include "../call.h"
 #include "../names.h"
+#include "esc/base/saved_text.h"
 #include "esc/base/sorting.h"
 
 namespace esc::http {
@@ -73,8 +74,7 @@ struct Page {
   // Returns true if the row with this zero-based index is on the page.
   [[nodiscard]] bool has(std::int64_t row) const { return row >= offset && row - offset < limit; }
   [[nodiscard]] bool fits(std::string_view name) const {
-    const auto small = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
-    return filter.empty() || !std::ranges::search(name, filter, {}, small, small).empty();
+    return filter.empty() || lower_case(name).contains(lower_case(filter));
   }
 
   std::string filter{};

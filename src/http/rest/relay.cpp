@@ -57,7 +57,7 @@ ops::HttpRequest relayed_request(const ops::HttpRequest& given, const std::strin
   return request;
 }
 
-// Does not retry, because a node that is down has no consumers. Older releases do not report admin.tls.
+// Does not retry, because a node that is down has no consumers.
 Task<OtherNodes::Node> OtherNodes::look_up(std::string kafka, std::int32_t id) {
   Node found{.id = id};
   auto lease = co_await kafka_.connect(kafka);

@@ -22,10 +22,7 @@ template <std::size_t Capacity>
 void encode_members(const raft::Configuration& from, const FixedVector<NodeId, Capacity>& members,
                     ByteWriter& writer) {
   writer.number(static_cast<std::uint32_t>(members.size()));
-  for (const NodeId node : members) {
-    writer.number(node.value());
-    writer.number(from.incarnation_of(node).value());
-  }
+  for (const NodeId node : members) write_fields(writer, node, from.incarnation_of(node));
 }
 
 template <std::size_t Capacity>
@@ -92,19 +89,13 @@ void encode_checkpoint(const Checkpoint& checkpoint, std::vector<std::byte>& out
   writer.number(kCheckpointMagic);
   writer.number(checkpoint.level < kFeatureLevelMin ? kVersionOfOldLevel : kCheckpointVersion);
   writer.number(std::uint32_t{0});  // body size, filled in below
-  writer.number(checkpoint.level.value());
-  writer.number(checkpoint.upgraded_ms);
-  writer.number(checkpoint.group.value());
-  writer.number(checkpoint.through.value());
-  writer.number(checkpoint.through_term.value());
+  write_fields(writer, checkpoint.level, checkpoint.upgraded_ms, checkpoint.group, checkpoint.through,
+               checkpoint.through_term);
   encode_configuration(checkpoint.configuration, writer);
-  writer.number(static_cast<std::uint8_t>(checkpoint.installed ? 1 : 0));
-  writer.number(checkpoint.partition_max.value());
-  writer.number(checkpoint.producer_ids);
+  write_fields(writer, checkpoint.installed, checkpoint.partition_max, checkpoint.producer_ids);
   if (checkpoint.level >= kLevelOfFences) writer.number(checkpoint.catalog_fence.value());
   if (checkpoint.level >= kLevelOfClockSteps) writer.number(checkpoint.clock_steps_ms);
-  write_fields(writer, checkpoint.state);
-  writer.number(checkpoint.log_ms);
+  write_fields(writer, checkpoint.state, checkpoint.log_ms);
   if (!checkpoint.branches.empty() || !checkpoint.lineage.empty()) writer.blob(checkpoint.branches);
   if (!checkpoint.lineage.empty()) write_fields(writer, checkpoint.lineage);
   store_le(out.data() + start + 12, static_cast<std::uint32_t>(out.size() - start - kPrefixBytes));

@@ -1,8 +1,8 @@
 #include "incarnation_file.h"
 
 #include "../log/checkpoint_format.h"
-#include "esc/base/byte_codec.h"
 #include "esc/base/crc32c.h"
+#include "esc/base/fields.h"
 
 namespace esc::replica {
 namespace {
@@ -71,8 +71,7 @@ Result<IncarnationFile> decode_incarnation_file(ByteView bytes, const std::strin
   const auto pledged = decode_configuration(reader);
   if (reconfiguration && (flags & kReconfigurationApplied) != 0) {
     file.reconfiguration.state = ForcedReconfiguration::State::taken;
-    file.reconfiguration.through = Index(reader.number<std::uint64_t>());
-    file.reconfiguration.term = Term(reader.number<std::uint64_t>());
+    read_into(reader, file.reconfiguration.through, file.reconfiguration.term);
   } else if (version == kVersionOfMoves) {
     file.reconfiguration.term = Term(reader.number<std::uint64_t>());
     file.reconfiguration.starts_empty = (flags & kStartsEmpty) != 0;

@@ -87,8 +87,7 @@ void encode(const MemberStatus& status, std::vector<std::byte>& out) {
   ByteWriter writer(out);
   writer.number(static_cast<std::uint8_t>(status.state));
   encode_configuration(status.members, writer);
-  write_fields(writer, status.starts);
-  write_fields(writer, status.remembered);
+  write_fields(writer, status.starts, status.remembered);
 }
 
 std::optional<MemberStatus> decode_member_status(ByteView bytes) {

@@ -34,8 +34,7 @@ void encode_starts(const StartsFile& file, std::vector<std::byte>& out) {
   ByteWriter writer(out);
   writer.number(kStartsMagic);
   writer.number(kStartsVersion);
-  write_fields(writer, file.own);
-  write_fields(writer, file.others);
+  write_fields(writer, file.own, file.others);
   writer.number(crc32c(ByteView(out).subspan(begin)));
 }
 

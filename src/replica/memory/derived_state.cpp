@@ -22,15 +22,9 @@ void note_epoch(std::vector<EpochStart>& epochs, std::int32_t epoch, Offset base
 
 bool decode_epochs(ByteView bytes, std::vector<EpochStart>& epochs) {
   ByteReader reader(bytes);
-  epochs.clear();
-  const std::uint32_t count = reader.count(sizeof(std::int32_t) + sizeof(std::int64_t));
-  for (std::uint32_t i = 0; i < count; ++i) {
-    const auto epoch = reader.number<std::int32_t>();
-    const Offset start(reader.number<std::int64_t>());
-    if (!epochs.empty() && (epoch <= epochs.back().epoch || start < epochs.back().start)) return false;
-    epochs.push_back({epoch, start});
-  }
-  return reader.at_end();
+  read_into(reader, epochs);
+  const auto goes_back = [](const auto& a, const auto& b) { return b.epoch <= a.epoch || b.start < a.start; };
+  return reader.at_end() && std::ranges::adjacent_find(epochs, goes_back) == epochs.end();
 }
 
 // Skips obsolete aborted transactions, because their state records are never erased individually.
@@ -114,23 +108,15 @@ void DerivedState::save(Partition& partition, CheckpointPartition& out,
   if (transactions.known_until > Offset(0) &&
       !context_.is_injected(InjectedBug::transactions_not_in_checkpoint)) {
     write_section(out.memory, Section::transactions, [&] {
-      write_fields(writer, transactions.known_until);
-      write_fields(writer, transactions.forgotten_until);
-      write_fields(writer, transactions.open);
-      writer.number(std::uint32_t{0});  // aborted transactions
+      // The last field is an empty list of aborted transactions.
+      write_fields(writer, transactions.known_until, transactions.forgotten_until, transactions.open,
+                   std::uint32_t{0});
     });
   }
   if (memory.mirror_mark != nullptr)
     write_section(out.memory, Section::mirror_mark, [&] { write_fields(writer, *memory.mirror_mark); });
-  if (!memory.epochs.empty()) {
-    write_section(out.memory, Section::epochs, [&] {
-      writer.number(static_cast<std::uint32_t>(memory.epochs.size()));
-      for (const EpochStart& at : memory.epochs) {
-        writer.number(at.epoch);
-        writer.number(at.start.value());
-      }
-    });
-  }
+  if (!memory.epochs.empty())
+    write_section(out.memory, Section::epochs, [&] { write_fields(writer, memory.epochs); });
 }
 
 Status DerivedState::load(const Checkpoint& checkpoint, const std::string& path) {

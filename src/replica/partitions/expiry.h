@@ -8,7 +8,6 @@
 #include <set>
 
 #include "../raft_group_context.h"
-#include "esc/base/feature_level.h"
 
 namespace esc::replica {
 

@@ -40,10 +40,8 @@ bool Splitter::propose(RaftGroupId child, std::span<const PartitionId> partition
     entry.voters.push_back({voter, core.configuration().incarnation_of(voter)});
   std::ranges::copy_if(partitions, std::back_inserter(entry.partitions),
                        [this](PartitionId id) { return parts_.partitions.find(id) != nullptr; });
-  std::vector<std::byte> body;
-  ByteWriter writer(body);
-  write_fields(writer, entry);
-  if (!parts_.proposals.append_command(logfmt::EntryKind::split, PartitionId(0), body)) return false;
+  if (!parts_.proposals.append_command(logfmt::EntryKind::split, PartitionId(0), encode_fields(entry)))
+    return false;
   proposed_ = child;
   if (parts_.context.is_injected(InjectedBug::appends_after_split)) return true;
   for (const PartitionId id : entry.partitions) {

@@ -37,7 +37,6 @@ OpenTransaction* Branches::remember(Partition& partition, const wire::BatchView&
   close_transaction(transactions, *open);
   const Offset stable = transactions.open.empty() ? base.next() : transactions.open.front().first;
   transactions.aborted.push_back({batch.producer_id(), first, base, stable});
-  ++aborted_;
   return nullptr;
 }
 
@@ -111,7 +110,6 @@ void Branches::forget_aborted(Partition& partition, const store::PartitionState&
   const auto kept = std::ranges::lower_bound(aborted, gone, {}, &AbortedTransaction::marker);
   if (kept == aborted.begin()) return;
   transactions.forgotten_until = std::prev(kept)->marker.next();
-  aborted_ -= static_cast<std::size_t>(kept - aborted.begin());
   aborted.erase_before(kept);
 }
 
@@ -141,11 +139,8 @@ bool Branches::load(ByteView state) {
   open_.clear();
   for (const Branch& branch : saved.open) open_[branch.writer.owner.producer] = branch;
   undecided_.clear();
-  aborted_ = 0;
   for (const Partition* partition : partitions_.list()) {
-    const PartitionTransactions& transactions = partition->memory().transactions;
-    aborted_ += transactions.aborted.size();
-    for (const OpenTransaction& open : transactions.open)
+    for (const OpenTransaction& open : partition->memory().transactions.open)
       if (!open.aborted) undecided_[open.owner.producer].push_back(partition->id());
   }
   return true;

@@ -64,13 +64,10 @@ class Branches {
   [[nodiscard]] const std::map<RaftGroupId, std::uint64_t>& ends() const { return ends_; }
   // Returns true if ends() is at least as new as every open branch.
   [[nodiscard]] bool is_consistent() const;
-  // Returns the number of aborted transactions in all partitions.
-  [[nodiscard]] std::size_t aborted() const { return aborted_; }
 
   // Stops tracking the aborted transactions whose records have been deleted or removed by compaction. `saved`
   // is the partition state that the upcoming checkpoint will store.
   void forget_aborted(Partition& partition, const store::PartitionState& saved);
-  void forget(const Partition& deleted) { aborted_ -= deleted.memory().transactions.aborted.size(); }
   // Appends the state to `out`. Writes nothing if the Raft group has never had a transaction.
   void save(std::vector<std::byte>& out) const;
   // Restores the state. The partitions' derived state must be loaded first.
@@ -91,7 +88,6 @@ class Branches {
   // was in progress, so recovery rebuilds them by replaying the WAL. The replay must end their transactions
   // even if the checkpoint's copy of `open_` no longer lists those branches.
   std::map<std::int64_t, std::vector<PartitionId>> undecided_;
-  std::size_t aborted_ = 0;
 };
 
 }  // namespace esc::replica

@@ -84,7 +84,6 @@ Participant::Uses LeaderBranches::take_uses() {
   uses[kOpen].maximum = kOpenMax;
   uses[kEventIds].used = event_ids_;
   uses[kEventIds].maximum = kEventIdsMax;
-  uses[kAborted].used = committed_.aborted();
   return uses;
 }
 
@@ -244,10 +243,7 @@ Errc LeaderBranches::rejection() const {
 }
 
 std::expected<Index, Errc> LeaderBranches::append(const BranchEntry& entry) {
-  std::vector<std::byte> body;
-  ByteWriter writer(body);
-  write_fields(writer, entry);
-  return log_.append(logfmt::EntryKind::branch, PartitionId(0), body);
+  return log_.append(logfmt::EntryKind::branch, PartitionId(0), encode_fields(entry));
 }
 
 void LeaderBranches::begin_leadership() {

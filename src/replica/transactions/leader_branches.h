@@ -76,7 +76,7 @@ class LeaderBranches final : public Participant {
     Nanos ask_at = 0;  // when to send the next `join` message or retry the abort markers
   };
 
-  enum Limited : std::uint8_t { kOpen, kEventIds, kAborted };  // index of Uses
+  enum Limited : std::uint8_t { kOpen, kEventIds };  // index of Uses
 
   [[nodiscard]] bool admits(Limited limit, bool fits, const txn::Writer& writer);
   [[nodiscard]] Errc rejection() const;

@@ -29,7 +29,6 @@ class AuthenticatingProducer final : public Sender {
   AuthenticatingProducer(World& world, std::uint32_t host_number, std::string name, Prng prng,
                          std::uint64_t first_number, std::shared_ptr<const Standing> standing);
   [[nodiscard]] bool quiet() const override { return !asking_; }
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
 
  private:
   Nanos work(Nanos now) override;
@@ -64,7 +63,6 @@ class AuthenticatingProducer final : public Sender {
   std::vector<bool> led_here_;  // by partition, as far as he knows
   std::vector<std::int64_t> positions_;
   std::uint64_t next_number_;
-  std::uint64_t acknowledged_ = 0;
 };
 
 }  // namespace esc::escsim

@@ -135,7 +135,7 @@ class Admin final : public Client {
 class Sender : public Client {
  public:
   using Client::Client;
-  [[nodiscard]] virtual std::uint64_t acknowledged() const = 0;
+  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
 
  protected:
   // A batch of fresh records, numbered from `next_number` on, as the model knows them from now on.
@@ -167,6 +167,7 @@ class Sender : public Client {
 
   std::vector<std::byte> scratch_ = std::vector<std::byte>(16 * 1024);  // a batch while it is built
   std::vector<std::byte> value_;
+  std::uint64_t acknowledged_ = 0;
 };
 
 // Sends each record once.
@@ -174,7 +175,6 @@ class Producer final : public Sender {
  public:
   Producer(World& world, std::uint32_t host_number, std::string name, Prng prng, std::uint64_t first_number);
   [[nodiscard]] bool quiet() const override { return in_flight_ == 0; }
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
 
  private:
   Nanos work(Nanos now) override;
@@ -187,7 +187,6 @@ class Producer final : public Sender {
   std::map<std::uint64_t, std::int64_t>
       ends_;  // for read_behind(), by the first record of a batch; 0 if unknown
   std::uint32_t in_flight_ = 0;
-  std::uint64_t acknowledged_ = 0;
   Nanos next_send_ = 0;
 };
 
@@ -198,7 +197,6 @@ class IdempotentProducer final : public Sender {
   IdempotentProducer(World& world, std::uint32_t host_number, std::string name, Prng prng,
                      std::uint64_t first_number);
   [[nodiscard]] bool quiet() const override { return unresolved_ == 0; }
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
 
  private:
   struct Pending {
@@ -225,7 +223,6 @@ class IdempotentProducer final : public Sender {
   Nanos ask_id_at_ = 0;
   std::vector<PartitionState> partition_states_;
   std::uint64_t unresolved_ = 0;
-  std::uint64_t acknowledged_ = 0;
   Nanos next_send_ = 0;
 };
 
@@ -241,7 +238,6 @@ class EventProducer final : public Sender {
   EventProducer(World& world, std::uint32_t host_number, std::string name, Prng prng,
                 std::uint64_t first_number, std::shared_ptr<EventPool> pool);
   [[nodiscard]] bool quiet() const override { return in_flight_ == 0; }
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
 
  private:
   Nanos work(Nanos now) override;
@@ -252,7 +248,6 @@ class EventProducer final : public Sender {
   std::uint64_t next_number_;
   std::shared_ptr<EventPool> pool_;
   std::uint32_t in_flight_ = 0;
-  std::uint64_t acknowledged_ = 0;
   Nanos next_send_ = 0;
 };
 

@@ -16,7 +16,6 @@ class CompactedProducer final : public Sender {
  public:
   CompactedProducer(World& world, std::uint32_t host_number, std::string name, Prng prng);
   [[nodiscard]] bool quiet() const override { return created_ && !asking_; }
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
   // Compares each node's files with what was acknowledged. When nothing moves any more.
   void check(const std::vector<std::unique_ptr<Host>>& hosts) const;
 
@@ -35,7 +34,6 @@ class CompactedProducer final : public Sender {
   bool asking_ = false;
   Nanos next_ = 0;
   std::uint64_t puts_ = 0;
-  std::uint64_t acknowledged_ = 0;
   std::map<std::string, Value> table_;
   std::vector<std::string> keys_;  // in use
 };

@@ -14,7 +14,6 @@ class RetentionProducer final : public Sender {
   RetentionProducer(World& world, std::uint32_t host_number, std::string name, Prng prng);
   // All events were forgotten.
   [[nodiscard]] bool quiet() const override { return created_ && !asking_ && entries_.empty(); }
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
 
  private:
   struct Entry {
@@ -32,7 +31,6 @@ class RetentionProducer final : public Sender {
   bool asking_ = false;
   Nanos next_ = 0;
   Nanos next_look_ = 0;
-  std::uint64_t acknowledged_ = 0;
   std::deque<Entry> entries_;  // that are there, by offset
 };
 

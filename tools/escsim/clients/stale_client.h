@@ -16,7 +16,6 @@ class StaleClient final : public Sender {
               std::uint64_t first_number);
 
   [[nodiscard]] bool quiet() const override { return producing_ == 0 && !asking_; }
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
 
  private:
   Nanos work(Nanos now) override;
@@ -31,7 +30,6 @@ class StaleClient final : public Sender {
   std::map<std::string, std::size_t, std::less<>> commits_;
   std::uint32_t producing_ = 0;
   bool asking_ = false;
-  std::uint64_t acknowledged_ = 0;
   Nanos next_ = 0;
 };
 

@@ -14,7 +14,6 @@ class TopicRecreator final : public Sender {
                  std::uint64_t first_number);
   // Stopped, and nothing that was asked for is still on its way.
   [[nodiscard]] bool quiet() const override;
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
   // Creations and deletions that were answered.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
@@ -58,7 +57,6 @@ class TopicRecreator final : public Sender {
   Nanos lost_at_ = 0;      // the answer to a change: it may come true later
   bool in_doubt_ = false;  // whether the topic is there
   std::uint32_t in_flight_ = 0;
-  std::uint64_t acknowledged_ = 0;
   std::uint64_t changes_ = 0;
   std::vector<std::int64_t> positions_;
   // Where the log may begin at most, and at least: what was asked to be deleted, and what was answered.

@@ -83,7 +83,6 @@ class MirrorTarget::Writer final : public Sender {
     };
     return is_done_ || std::ranges::none_of(target_.hosts_, has_copy);
   }
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
 
  private:
   Nanos work(Nanos now) override {
@@ -113,7 +112,6 @@ class MirrorTarget::Writer final : public Sender {
 
   MirrorTarget& target_;
   std::uint64_t sent_ = 0;
-  std::uint64_t acknowledged_ = 0;
   bool asking_ = false;
   bool is_done_ = false;
   Nanos next_ = 0;

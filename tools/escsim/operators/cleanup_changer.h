@@ -12,7 +12,6 @@ class CleanupChanger final : public Sender {
 
   // The last change keeps all records, so that the replicas can converge.
   [[nodiscard]] bool quiet() const override { return keeps_ && !asking_ && !writing_; }
-  [[nodiscard]] std::uint64_t acknowledged() const override { return acknowledged_; }
 
  private:
   Nanos work(Nanos now) override;
@@ -26,7 +25,6 @@ class CleanupChanger final : public Sender {
   std::int32_t node_ = 0;  // accepted the last record
   Nanos next_change_ = 0;
   Nanos next_write_ = 0;
-  std::uint64_t acknowledged_ = 0;
 };
 
 }  // namespace esc::escsim

@@ -42,8 +42,10 @@ struct AlterConfigsRequest {
   }
 };
 
-struct AlterConfigsResponse {
-  static constexpr ApiKey kApi = ApiKey::alter_configs;
+// IncrementalAlterConfigs has the same response.
+template <ApiKey Api>
+struct ConfigsAltered {
+  static constexpr ApiKey kApi = Api;
   static constexpr bool kIsRequest = false;
 
   struct Resource {
@@ -68,5 +70,6 @@ struct AlterConfigsResponse {
     field("responses", self.responses);
   }
 };
+using AlterConfigsResponse = ConfigsAltered<ApiKey::alter_configs>;
 
 }  // namespace esc::wire

@@ -16,9 +16,7 @@ struct AlterUserRequest {
   // Ends the web console session that `session` identifies, and changes nothing else about the user.
   static constexpr std::int8_t kLogOut = 4;
   static constexpr std::int8_t kAsItIs = -1;
-  // A flag that the client adds to kCreate or kChange if the request changes user groups. An older node then
-  // rejects the unknown action instead of ignoring the user groups. A new API version cannot serve this
-  // purpose, because nodes do not advertise the versions of private APIs.
+  // A flag that the esctl of release 0.4.0 adds to kCreate or kChange. It has no effect.
   static constexpr std::int8_t kWithGroups = 16;
 
   // A password that the client has salted, as in Kafka's AlterUserScramCredentials.

@@ -11,19 +11,21 @@
 
 namespace esc::wire {
 
+struct HeartbeatPartitions {
+  Uuid topic_id{};
+  Array<std::int32_t> partitions{};
+
+  static void describe(auto& field, auto& self) {
+    field("topic_id", self.topic_id);
+    field("partitions", self.partitions);
+  }
+};
+
 struct ConsumerGroupHeartbeatRequest {
   static constexpr ApiKey kApi = ApiKey::consumer_group_heartbeat;
   static constexpr bool kIsRequest = true;
 
-  struct TopicPartitions {
-    Uuid topic_id{};
-    Array<std::int32_t> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic_id", self.topic_id);
-      field("partitions", self.partitions);
-    }
-  };
+  using TopicPartitions = HeartbeatPartitions;
 
   // A null field or a timeout of -1 means unchanged since the last heartbeat.
   String group_id{};
@@ -52,15 +54,7 @@ struct ConsumerGroupHeartbeatRequest {
 };
 
 struct HeartbeatAssignment {
-  struct TopicPartitions {
-    Uuid topic_id{};
-    Array<std::int32_t> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic_id", self.topic_id);
-      field("partitions", self.partitions);
-    }
-  };
+  using TopicPartitions = HeartbeatPartitions;
 
   Array<TopicPartitions> topic_partitions{};
 

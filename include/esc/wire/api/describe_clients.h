@@ -2,19 +2,11 @@
 // connected to the responding node's `kafka.listen` address since that node started.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
-struct DescribeClientsRequest {
-  static constexpr ApiKey kApi = ApiKey::describe_clients;
-  static constexpr bool kIsRequest = true;
-
-  static void describe(auto&, auto&) {}
-};
+using DescribeClientsRequest = EmptyRequest<ApiKey::describe_clients>;
 
 struct DescribeClientsResponse {
   static constexpr ApiKey kApi = ApiKey::describe_clients;

@@ -2,19 +2,11 @@
 // responding node knows, including unreachable ones, which Metadata omits.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
-struct DescribeNodesRequest {
-  static constexpr ApiKey kApi = ApiKey::describe_nodes;
-  static constexpr bool kIsRequest = true;
-
-  static void describe(auto&, auto&) {}
-};
+using DescribeNodesRequest = EmptyRequest<ApiKey::describe_nodes>;
 
 struct DescribeNodesResponse {
   static constexpr ApiKey kApi = ApiKey::describe_nodes;

@@ -8,6 +8,17 @@
 
 namespace esc::wire {
 
+template <class Partition>
+struct QuorumTopic {
+  String topic_name{};
+  Array<Partition> partitions{};
+
+  static void describe(auto& field, auto& self) {
+    field("topic_name", self.topic_name);
+    field("partitions", self.partitions);
+  }
+};
+
 struct DescribeQuorumRequest {
   static constexpr ApiKey kApi = ApiKey::describe_quorum;
   static constexpr bool kIsRequest = true;
@@ -17,15 +28,7 @@ struct DescribeQuorumRequest {
 
     static void describe(auto& field, auto& self) { field("partition_index", self.partition_index); }
   };
-  struct Topic {
-    String topic_name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic_name", self.topic_name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = QuorumTopic<Partition>;
 
   Array<Topic> topics{};
 
@@ -72,15 +75,7 @@ struct DescribeQuorumResponse {
       field("observers", self.observers);
     }
   };
-  struct Topic {
-    String topic_name{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic_name", self.topic_name);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = QuorumTopic<Partition>;
   struct Listener {
     String name{};
     String host{};

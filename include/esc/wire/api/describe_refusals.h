@@ -2,19 +2,11 @@
 // authorization denials on the responding node.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/shared.h"
 
 namespace esc::wire {
 
-struct DescribeRefusalsRequest {
-  static constexpr ApiKey kApi = ApiKey::describe_refusals;
-  static constexpr bool kIsRequest = true;
-
-  static void describe(auto&, auto&) {}
-};
+using DescribeRefusalsRequest = EmptyRequest<ApiKey::describe_refusals>;
 
 struct DescribeRefusalsResponse {
   static constexpr ApiKey kApi = ApiKey::describe_refusals;

@@ -12,6 +12,19 @@
 
 namespace esc::wire {
 
+template <class Partition>
+struct FetchTopic {
+  String topic{};
+  Uuid topic_id{};
+  Array<Partition> partitions{};
+
+  static void describe(auto& field, auto& self) {
+    field("topic", self.topic, {.until = 12});
+    field("topic_id", self.topic_id, {.since = 13});
+    field("partitions", self.partitions);
+  }
+};
+
 struct FetchRequest {
   static constexpr ApiKey kApi = ApiKey::fetch;
   static constexpr bool kIsRequest = true;
@@ -40,17 +53,7 @@ struct FetchRequest {
       field(1, "high_watermark", self.high_watermark, {.since = 18});
     }
   };
-  struct Topic {
-    String topic{};
-    Uuid topic_id{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic", self.topic, {.until = 12});
-      field("topic_id", self.topic_id, {.since = 13});
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = FetchTopic<Partition>;
   struct ForgottenTopic {
     String topic{};
     Uuid topic_id{};
@@ -172,17 +175,7 @@ struct FetchResponse {
       field(kOwnTag, "dedup_window", self.dedup_window, {.since = 13});
     }
   };
-  struct Topic {
-    String topic{};
-    Uuid topic_id{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic", self.topic, {.until = 12});
-      field("topic_id", self.topic_id, {.since = 13});
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = FetchTopic<Partition>;
 
   std::int32_t throttle_time_ms = 0;
   ErrorCode error_code = ErrorCode::none;

@@ -1,10 +1,7 @@
 // IncrementalAlterConfigs (key 44), versions 0-1.
 #pragma once
 
-#include "esc/wire/api.h"
-#include "esc/wire/error_code.h"
-#include "esc/wire/field.h"
-#include "esc/wire/types.h"
+#include "esc/wire/api/alter_configs.h"
 
 namespace esc::wire {
 
@@ -44,31 +41,6 @@ struct IncrementalAlterConfigsRequest {
   }
 };
 
-struct IncrementalAlterConfigsResponse {
-  static constexpr ApiKey kApi = ApiKey::incremental_alter_configs;
-  static constexpr bool kIsRequest = false;
-
-  struct Resource {
-    ErrorCode error_code = ErrorCode::none;
-    NullableString error_message{};
-    std::int8_t resource_type = 0;
-    String resource_name{};
-
-    static void describe(auto& field, auto& self) {
-      field("error_code", self.error_code);
-      field("error_message", self.error_message, {.nullable_since = 0});
-      field("resource_type", self.resource_type);
-      field("resource_name", self.resource_name);
-    }
-  };
-
-  std::int32_t throttle_time_ms = 0;
-  Array<Resource> responses{};
-
-  static void describe(auto& field, auto& self) {
-    field("throttle_time_ms", self.throttle_time_ms);
-    field("responses", self.responses);
-  }
-};
+using IncrementalAlterConfigsResponse = ConfigsAltered<ApiKey::incremental_alter_configs>;
 
 }  // namespace esc::wire

@@ -5,6 +5,19 @@
 
 namespace esc::wire {
 
+template <class Partition>
+struct OffsetCommitTopic {
+  String name{};    // up to v9
+  Uuid topic_id{};  // from v10
+  Array<Partition> partitions{};
+
+  static void describe(auto& field, auto& self) {
+    field("name", self.name, {.until = 9});
+    field("topic_id", self.topic_id, {.since = 10});
+    field("partitions", self.partitions);
+  }
+};
+
 struct OffsetCommitRequest {
   static constexpr ApiKey kApi = ApiKey::offset_commit;
   static constexpr bool kIsRequest = true;
@@ -22,17 +35,7 @@ struct OffsetCommitRequest {
       field("committed_metadata", self.committed_metadata, {.nullable_since = 0});
     }
   };
-  struct Topic {
-    String name{};    // up to v9
-    Uuid topic_id{};  // from v10
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name, {.until = 9});
-      field("topic_id", self.topic_id, {.since = 10});
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = OffsetCommitTopic<Partition>;
 
   String group_id{};
   std::int32_t generation_id_or_member_epoch = -1;
@@ -56,17 +59,7 @@ struct OffsetCommitResponse {
   static constexpr bool kIsRequest = false;
 
   using Partition = PartitionError;
-  struct Topic {
-    String name{};    // up to v9
-    Uuid topic_id{};  // from v10
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name, {.until = 9});
-      field("topic_id", self.topic_id, {.since = 10});
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = OffsetCommitTopic<Partition>;
 
   std::int32_t throttle_time_ms = 0;
   Array<Topic> topics{};

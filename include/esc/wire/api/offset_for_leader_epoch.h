@@ -9,6 +9,17 @@
 
 namespace esc::wire {
 
+template <class Partition>
+struct EpochTopic {
+  String topic{};
+  Array<Partition> partitions{};
+
+  static void describe(auto& field, auto& self) {
+    field("topic", self.topic);
+    field("partitions", self.partitions);
+  }
+};
+
 struct OffsetForLeaderEpochRequest {
   static constexpr ApiKey kApi = ApiKey::offset_for_leader_epoch;
   static constexpr bool kIsRequest = true;
@@ -24,15 +35,7 @@ struct OffsetForLeaderEpochRequest {
       field("leader_epoch", self.leader_epoch);
     }
   };
-  struct Topic {
-    String topic{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic", self.topic);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = EpochTopic<Partition>;
 
   std::int32_t replica_id = -2;  // the default denotes a client, not a replica
   Array<Topic> topics{};
@@ -60,15 +63,7 @@ struct OffsetForLeaderEpochResponse {
       field("end_offset", self.end_offset);
     }
   };
-  struct Topic {
-    String topic{};
-    Array<Partition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("topic", self.topic);
-      field("partitions", self.partitions);
-    }
-  };
+  using Topic = EpochTopic<Partition>;
 
   std::int32_t throttle_time_ms = 0;
   Array<Topic> topics{};

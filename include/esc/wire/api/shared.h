@@ -61,6 +61,14 @@ struct QuotaEntityPart {
   }
 };
 
+template <ApiKey Api>
+struct EmptyRequest {
+  static constexpr ApiKey kApi = Api;
+  static constexpr bool kIsRequest = true;
+
+  static void describe(auto&, auto&) {}
+};
+
 // The response of an escd API that only reports the result of a change.
 template <ApiKey Api>
 struct ChangeResponse {

@@ -1,4 +1,4 @@
-// The node's report about data that a search could not evaluate. Older nodes send none.
+// The node's report about data that a search could not evaluate.
 import { plural } from '../lib/format'
 import type { SearchReport } from './api'
 
