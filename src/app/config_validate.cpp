@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <bit>
-#include <vector>
 
 #include "config_cluster.h"
 #include "config_listeners.h"

@@ -1,8 +1,6 @@
 // Encodes and decodes the group coordinator's commands.
 #include "command.h"
 
-#include <algorithm>
-
 #include "in_order.h"
 
 namespace esc::coord {

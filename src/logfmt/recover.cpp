@@ -288,6 +288,9 @@ Status Recoverer::weigh_leftover(const Candidate& segment, const FoundFrame& fou
   if (h.epoch < log_.last.epoch) return {};
   note_hole(found);
   hole_proven_ = h.durable_lsn > log_.last.lsn && !inject_damage_is_tail_;
+  if (hole_proven_ && &segment != &candidates_[end_segment_])
+    end_detail_ += fmt::format("; its place may be {} at byte {}", name(candidates_[end_segment_ + 1]),
+                               kSegmentHeaderBytes);
   if (hole_proven_)
     return fail(
         Errc::corruption,

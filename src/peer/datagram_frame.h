@@ -84,7 +84,7 @@ class FrameSeal {
 
   std::uint64_t token_;
   std::uint64_t serial_;                    // serial of the last frame written; used as the nonce
-  std::optional<DatagramKey> base_key_;     // set if the key rotates
+  std::optional<DatagramKey> base_key_;     // set if frames are encrypted
   std::optional<std::uint64_t> key_epoch_;  // identifies the derived key that the cipher has
   std::unique_ptr<evp_cipher_ctx_st, Free> cipher_;
 };

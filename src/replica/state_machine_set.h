@@ -3,8 +3,6 @@
 // Threading: the Raft group's CPU core.
 #pragma once
 
-#include <vector>
-
 #include "esc/replica/state_machine.h"
 #include "log/checkpoint_format.h"
 

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "esc/base/byte_codec.h"
+#include "esc/base/fields.h"
 #include "log/checkpointer.h"
 #include "members/peers.h"
 #include "raft_group_state.h"
@@ -105,12 +105,10 @@ std::uint32_t Timekeeper::notify(WallMs wall_ms) {
   std::vector<std::byte> payload;
   ByteWriter writer(payload);
   const ClockReport report = group_.context.clock.report(wall_ms, group_.context.now);
-  writer.number(report.wall_ms);
-  writer.number(report.clock.expiry_ms);
+  write_fields(writer, report.wall_ms, report.clock.expiry_ms);
   if (group_.context.level >= kLevelOfClockSteps) {
-    writer.number(report.clock.log_ms);
-    writer.number(report.clock.steps_ms);
-    writer.number(report.is_running ? report.pause_ms : kNotRunning);
+    write_fields(writer, report.clock.log_ms, report.clock.steps_ms,
+                 report.is_running ? report.pause_ms : kNotRunning);
   }
   std::uint32_t work = 0;
   for (const NodeId peer : std::exchange(to_report_, {})) {
@@ -124,9 +122,7 @@ void Timekeeper::on_report(NodeId from, ByteView payload) {
   ClockReport report{.wall_ms = reader.number<WallMs>(), .clock = {.expiry_ms = reader.number<WallMs>()}};
   report.clock.log_ms = report.clock.expiry_ms;
   if (!reader.at_end()) {
-    report.clock.log_ms = reader.number<WallMs>();
-    report.clock.steps_ms = reader.number<WallMs>();
-    report.pause_ms = reader.number<WallMs>();
+    read_into(reader, report.clock.log_ms, report.clock.steps_ms, report.pause_ms);
     report.is_running = report.pause_ms != kNotRunning;
   }
   if (!reader.at_end()) return;

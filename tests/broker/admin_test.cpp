@@ -191,7 +191,7 @@ TEST(AlterConfigs, a_key_that_is_named_twice_is_refused) {
   EXPECT_EQ(value_of(world, "cleanup.policy"), "delete");
 }
 
-TEST(AlterConfigs, the_old_api_replaces_everything_and_knows_no_nodes) {
+TEST(AlterConfigs, the_old_api_replaces_everything_and_validates_each_resource) {
   World world(1);
   world.lead_with_topic("orders", 1);
   ASSERT_EQ(alter(world, kSet, "retention.ms", "60000").code, ErrorCode::none);
@@ -205,7 +205,7 @@ TEST(AlterConfigs, the_old_api_replaces_everything_and_knows_no_nodes) {
   const auto answer = world.call<wire::AlterConfigsResponse>(request, 2);
   ASSERT_EQ(answer.responses.size(), 2u);
   EXPECT_EQ(answer.responses[0].error_code, ErrorCode::none);
-  EXPECT_EQ(answer.responses[1].error_code, ErrorCode::invalid_request);
+  EXPECT_EQ(answer.responses[1].error_code, ErrorCode::invalid_config);
   EXPECT_EQ(value_of(world, "retention.bytes"), "1000");
   EXPECT_EQ(value_of(world, "retention.ms"), "604800000");
 }

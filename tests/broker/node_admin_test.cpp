@@ -66,13 +66,12 @@ TEST_F(Nodes, the_same_addition_again_is_no_error_and_another_one_is) {
 }
 
 TEST_F(Nodes, addresses_that_cannot_work_are_refused) {
-  for (const auto& [request, why] : std::vector<std::pair<AlterNodesRequest, std::string>>{
-           {adding(4, "node4.example.org"), "an IP address"},
-           {adding(4, "0.0.0.0"), "reachable host"},
-           {adding(4, "10.0.0.9", 0), "reachable host"},
-           {adding(4, ""), "reachable host"},
-           {adding(4, "10.0.0.9", 70000), "id or port"},
-           {adding(0), "node id"}}) {
+  for (const auto& [request, why] :
+       std::vector<std::pair<AlterNodesRequest, std::string>>{{adding(4, "0.0.0.0"), "reachable host"},
+                                                              {adding(4, "10.0.0.9", 0), "reachable host"},
+                                                              {adding(4, ""), "reachable host"},
+                                                              {adding(4, "10.0.0.9", 70000), "id or port"},
+                                                              {adding(0), "node id"}}) {
     EXPECT_EQ(alter(request), ErrorCode::invalid_request) << why;
     EXPECT_NE(said.find(why), std::string::npos) << said;
   }

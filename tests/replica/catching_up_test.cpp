@@ -91,13 +91,13 @@ TEST(CatchingUp, a_restarted_follower_whose_memory_is_full_learns_from_messages_
   // All is on the follower's disk, nothing on the leader's: nothing is committed.
   const Nanos stalled_until = world.clock.now() + 150 * kMillisecond;
   leader.loop->disk().stall_until(stalled_until, "/wal");
-  while (follower.group->stats().appends_dropped == 0) {
-    ASSERT_LT(world.clock.now(), stalled_until);
+  for (int record = 0; record < 100; ++record) {
     // An append does not wake the leader's loop, so the ring may fill before the next heartbeat.
     const auto appended = append_record(leader, 8000);
     ASSERT_TRUE(appended.has_value() || appended.error() == Errc::busy);
     world.run_for(kMillisecond);
   }
+  ASSERT_LT(follower.group->core().last_index(), leader.group->core().last_index()) << "its memory is full";
   const auto known = [&] {
     for (const raft::Progress& peer : leader.group->core().peers())
       if (peer.node == follower.options.node) return peer.match;

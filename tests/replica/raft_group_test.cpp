@@ -26,8 +26,8 @@ TEST(RaftGroup, one_voter_elects_itself_and_leads_only_after_its_noop_is_applied
   ASSERT_TRUE(world.turn_until([&] { return world.group->leading(); }));
   EXPECT_EQ(world.group->accepting(), Errc::ok);
   EXPECT_EQ(world.times_leading, 1);
-  EXPECT_EQ(world.commit_when_leading, Index(1));
-  EXPECT_EQ(world.group->core().last_index(), Index(1));
+  EXPECT_EQ(world.commit_when_leading, Index(2)) << "the no-op and the feature level";
+  EXPECT_EQ(world.group->core().last_index(), Index(2));
 }
 
 TEST(RaftGroup, offsets_are_dense_and_visible_only_when_the_frame_is_durable) {

@@ -67,8 +67,7 @@ void add_acl_command(CLI::App& parent, const Options& options, Command& chosen, 
 }  // namespace
 
 void add_acl(CLI::App& root, Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("acl", "Manage access control lists (ACLs).");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "acl", "Manage access control lists (ACLs).");
   add_socket(*app, options);
   app->footer(
       "\n"

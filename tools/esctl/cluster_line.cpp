@@ -143,8 +143,8 @@ void add_cluster_split(CLI::App& parent, const Options& options, Command& chosen
 }  // namespace
 
 void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("cluster", "Check cluster health, move replicas and finalize upgrades.");
-  app->require_subcommand(1);
+  auto* app =
+      add_command_group(root, "cluster", "Check cluster health, move replicas and finalize upgrades.");
   add_cluster_status(*app, options, chosen);
   app->add_subcommand("disk",
                       "Show disk usage and growth by topic, and estimate when the disks will be full.")

@@ -86,6 +86,10 @@ void take_names_to_delete(CLI::App& command, const char* label, const char* mean
       ->needs("--regex");
 }
 
+CLI::App* add_command_group(CLI::App& parent, const std::string& name, const std::string& description) {
+  return parent.add_subcommand(name, description)->require_subcommand(1);
+}
+
 void add_socket(CLI::App& command, Options& options) {
   command.add_option("--socket", options.socket, "Admin socket of a node (admin.sock in its data_dir)")
       ->type_name("PATH");

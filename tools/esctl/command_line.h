@@ -45,6 +45,9 @@ template <class Run, class... Arguments>
 void set_help_format(CLI::App& root);
 void add_help(CLI::App& root, const Options& options, Command& chosen);
 
+// Adds a command that only has subcommands.
+CLI::App* add_command_group(CLI::App& parent, const std::string& name, const std::string& description);
+
 // Options that several commands have.
 void add_socket(CLI::App& command, Options& options);
 void take_partitions(CLI::App& command, std::vector<std::int32_t>& partitions);

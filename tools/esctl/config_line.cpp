@@ -7,8 +7,7 @@
 namespace esc::esctl {
 
 void add_config(CLI::App& root, Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("config", "Show node settings and change dynamic settings.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "config", "Show node settings and change dynamic settings.");
   const auto add_node_option = [](CLI::App* command, std::int32_t& node) {
     command->add_option("--node", node, "Apply only to this node (default: all nodes)")
         ->check(CLI::Range(1, 2147483647));

@@ -9,8 +9,7 @@
 namespace esc::esctl {
 
 void add_debug(CLI::App& root, Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("debug", "Collect diagnostics for a bug report.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "debug", "Collect diagnostics for a bug report.");
   auto* bundle = app->add_subcommand(
       "bundle", "Save the status, settings, metrics and server logs of all nodes in one archive.");
   auto file = std::make_shared<std::string>();

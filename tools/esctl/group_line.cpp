@@ -83,8 +83,7 @@ void add_group_delete(CLI::App& parent, const Options& options, Command& chosen)
 }  // namespace
 
 void add_group(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("group", "Manage consumer groups and show consumer lag.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "group", "Manage consumer groups and show consumer lag.");
   add_group_list(*app, options, chosen);
   const auto add_details = [&](const char* command, const char* meaning, GroupDetails details) {
     auto* sub = app->add_subcommand(command, meaning);

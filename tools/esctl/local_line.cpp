@@ -9,8 +9,7 @@
 namespace esc::esctl {
 
 void add_wal(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("wal", "Inspect write-ahead logs (WALs) on disk.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "wal", "Inspect write-ahead logs (WALs) on disk.");
   auto* dump = app->add_subcommand(
       "dump", "Print the WAL segments and frames of a data directory, and report corruption.");
   auto what = std::make_shared<WalDumpOptions>();
@@ -29,8 +28,7 @@ void add_wal(CLI::App& root, const Options& options, Command& chosen) {
 }
 
 void add_dev(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("dev", "Run a local cluster for development.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "dev", "Run a local cluster for development.");
   auto dev = std::make_shared<DevOptions>();
   const auto common = [dev](CLI::App* command) {
     command->add_option("-d,--dir", dev->directory,
@@ -73,9 +71,8 @@ void add_dev(CLI::App& root, const Options& options, Command& chosen) {
 }
 
 void add_drill(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand(
-      "drill", "Inject failures into a development cluster and measure the effect on clients.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(
+      root, "drill", "Inject failures into a development cluster and measure the effect on clients.");
   auto drill = std::make_shared<DrillOptions>();
   auto* failover = app->add_subcommand(
       "failover", "Kill leaders (SIGKILL) under load, and report failover times and lost records.");

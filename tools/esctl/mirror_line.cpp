@@ -171,8 +171,7 @@ void add_mirror_resync(CLI::App& parent, const Options& options, Command& chosen
 
 void add_mirror(CLI::App& root, Options& options, Command& chosen) {
   auto* app =
-      root.add_subcommand("mirror", "Copy another cluster at the same offsets, and switch to the copy.");
-  app->require_subcommand(1);
+      add_command_group(root, "mirror", "Copy another cluster at the same offsets, and switch to the copy.");
   add_socket(*app, options);
   app->footer(
       "\nRun these commands against the cluster that holds the copies. Only an administrator may change a\n"

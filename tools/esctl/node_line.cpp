@@ -38,8 +38,7 @@ void add_node_add(CLI::App& parent, const Options& options, Command& chosen) {
 }  // namespace
 
 void add_node(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("node", "List, add and decommission nodes.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "node", "List, add and decommission nodes.");
   auto* list =
       app->add_subcommand("list", "List nodes with their addresses, state and Raft group membership.");
   list->callback(choose(chosen, node_list, options));

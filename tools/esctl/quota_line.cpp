@@ -28,8 +28,7 @@ void add_entity_options(CLI::App& command, QuotaOptions& quota) {
 }  // namespace
 
 void add_quota(CLI::App& root, Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("quota", "Manage client quotas.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "quota", "Manage client quotas.");
   add_socket(*app, options);
   app->footer(
       "\n"

@@ -122,8 +122,7 @@ void add_topic_delete(CLI::App& parent, const Options& options, Command& chosen)
 }  // namespace
 
 void add_topic(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("topic", "Manage topics and their records.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "topic", "Manage topics and their records.");
   add_topic_create(*app, options, chosen);
   auto* list = app->add_subcommand("list", "List topics with their partition count, id and size.");
   auto internal = std::make_shared<bool>(false);

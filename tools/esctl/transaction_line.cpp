@@ -38,8 +38,7 @@ void add_transaction_list(CLI::App& parent, const Options& options, Command& cho
 }  // namespace
 
 void add_transaction(CLI::App& root, const Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("transaction", "List, describe and abort transactions.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "transaction", "List, describe and abort transactions.");
   add_transaction_list(*app, options, chosen);
   const auto named = [&](const char* command, const char* meaning,
                          Status (*run)(const Options&, const std::string&)) {

@@ -82,8 +82,7 @@ void add_user_import(CLI::App& parent, const Options& options, Command& chosen) 
 }  // namespace
 
 void add_user(CLI::App& root, Options& options, Command& chosen) {
-  auto* app = root.add_subcommand("user", "Manage users and their passwords.");
-  app->require_subcommand(1);
+  auto* app = add_command_group(root, "user", "Manage users and their passwords.");
   add_socket(*app, options);
   app->footer(
       "\n"

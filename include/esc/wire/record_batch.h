@@ -51,7 +51,6 @@ class BatchView {
   [[nodiscard]] ByteView bytes() const { return bytes_; }
   [[nodiscard]] std::size_t size() const { return bytes_.size(); }
   [[nodiscard]] std::int64_t base_offset() const { return load_be<std::int64_t>(at(0)); }
-  [[nodiscard]] std::int32_t batch_length() const { return load_be<std::int32_t>(at(8)); }
   [[nodiscard]] std::int32_t leader_epoch() const { return load_be<std::int32_t>(at(12)); }
   [[nodiscard]] std::int8_t magic() const { return load_be<std::int8_t>(at(16)); }
   [[nodiscard]] std::uint32_t crc() const { return load_be<std::uint32_t>(at(17)); }

@@ -13,7 +13,6 @@
 #pragma once
 
 #include <functional>
-#include <vector>
 
 #include "admin_call.h"
 #include "esc/base/intrusive_list.h"

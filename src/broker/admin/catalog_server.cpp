@@ -1,7 +1,5 @@
 #include "catalog_server.h"
 
-#include <algorithm>
-
 #include "esc/base/fields.h"
 
 namespace esc::broker {

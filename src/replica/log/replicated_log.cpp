@@ -2,7 +2,6 @@
 #include "replicated_log.h"
 
 #include <algorithm>
-#include <cstring>
 #include <string>
 
 #include "entries_crc.h"

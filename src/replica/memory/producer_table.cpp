@@ -1,7 +1,6 @@
 #include "producer_table.h"
 
 #include <algorithm>
-#include <cstring>
 
 #include "../log/state_format.h"
 #include "esc/base/byte_codec.h"

@@ -13,7 +13,6 @@
 #pragma once
 
 #include <optional>
-#include <vector>
 
 #include "esc/base/bytes.h"
 #include "esc/base/state_records.h"

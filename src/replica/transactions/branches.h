@@ -10,7 +10,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <vector>
 
 #include "../log/checkpoint_format.h"
