@@ -5,7 +5,7 @@ import tomllib
 from pathlib import Path
 from typing import Any
 
-from harness.archives import DATA, unpack
+from harness.archives import DATA, LEVEL_MIN, unpack
 from harness.cases import Context, check, check_equal, eventually, test
 from harness.cluster import Cluster
 from harness.esctl import FAILURE, Esctl
@@ -84,7 +84,7 @@ def start_secured(context: Context, release: str) -> Operator:
     node.config.write_text((etc / "escd.toml").read_text().replace("/etc/escd", str(etc)))
     node.spawn()
     eventually(node.serves, what="the node serves clients")
-    check_equal(feature_level(cluster), contents["level"], "the feature level")
+    check_equal(feature_level(cluster), max(contents["level"], LEVEL_MIN), "the feature level")
 
     administrator, ann = operator.directory / "admin.properties", context.dir / "ann.properties"
     ann.write_text(re.sub(r'username=".*" password=".*"', f'username="ann" password="{access.PASSWORD}"', administrator.read_text()))
