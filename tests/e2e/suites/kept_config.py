@@ -24,9 +24,8 @@ RENAMED = {
 def flatten(table: dict[str, Any], prefix: str = "") -> dict[str, Any]:
     """Maps the standard name of each key to its value."""
     keys: dict[str, Any] = {}
-    for name, value in table.items():
-        if name == "listeners":
-            value = [{"require_authentication" if key == "login" else key: each[key] for key in each} for each in value]
+    for name, given in table.items():
+        value = [{"require_authentication" if key == "login" else key: each[key] for key in each} for each in given] if name == "listeners" else given
         keys |= flatten(value, f"{prefix}{name}.") if isinstance(value, dict) else {RENAMED.get(prefix + name, prefix + name): value}
     return keys
 

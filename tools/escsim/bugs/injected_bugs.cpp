@@ -520,7 +520,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .features = in_mode(Feature::forced)},
     {.name = "lease_from_answer",
      .what = "the five-second catalog lease starts at the leader's response instead of the request",
-     .seeds = 60,
+     .seeds = 200,
      .apply =
          [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::lease_from_response); },
      .nodes = 3,

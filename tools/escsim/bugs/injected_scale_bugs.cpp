@@ -112,7 +112,7 @@ constexpr std::array kInjectedScaleBugs = std::to_array<InjectedBug>({
         "join_omits_ancestors", "the child registers a branch without naming its ancestors", 200),
     of_splits<replica::InjectedBug::split_finishes_early>(
         "split_finishes_early", "a split finishes before the child has registered its open transactions",
-        200),
+        1000),
     of_moves<replica::InjectedBug::moved_replica_bootstraps>(
         "moved_replica_bootstraps", "the new replica of a move founds its Raft group", 30, ""),
     of_moves<replica::InjectedBug::learner_promoted_early>(
