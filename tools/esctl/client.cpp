@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "esc/base/assert.h"
 #include "esc/base/text.h"
 
 namespace esc::esctl {
@@ -95,6 +96,7 @@ std::string explain(const client::ClientError& failure) {
     case no_token:
     case authentication_failed: return explain_entrance(failure, option);
     case no_version:
+      ESC_ASSERT(failure.api != nullptr);
       return fmt::format(
           "the server at {} does not support {} versions {} to {}. Use the esctl of the server's release",
           address, api, failure.api->min, failure.api->max);

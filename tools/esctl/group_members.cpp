@@ -62,18 +62,22 @@ Result<ErrorCode> ask_consumer(Client& client, wire::String name, DescribedGroup
   return found.error_code;
 }
 
+Json assignment_json(const DescribedMember& member) {
+  Json topics = Json::object();
+  for (const auto& [topic, partitions] : member.assignment) topics.set(topic, json_array(partitions));
+  return topics;
+}
+
 }  // namespace
 
 Json members_json(const DescribedGroup& group) {
   Json members = Json::array();
   for (const DescribedMember& member : group.members) {
-    Json topics = Json::object();
-    for (const auto& [topic, partitions] : member.assignment) topics.set(topic, json_array(partitions));
     Json json = Json::object();
     json.set("member", member.id);
     json.set("instance", member.instance ? Json(*member.instance) : Json());
     json.set("client_id", member.client_id).set("host", member.host);
-    members.push(json.set("assignment", std::move(topics)));
+    members.push(json.set("assignment", assignment_json(member)));
   }
   return members;
 }
