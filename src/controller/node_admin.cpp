@@ -53,7 +53,9 @@ std::uint32_t NodeAdmin::respond(const catalog::Catalog& master, Index known) {
     if (admin_request.index == Index(0) && admin_request.code == wire::ErrorCode::none) {
       if (!committed(master) || !apply_change(admin_request, master)) return work;
     }
-    if (admin_request.index > known && host_.injected_bug != InjectedBug::nodes_changed_early) return work;
+    // A deposed leader may have fetched a catalog with a higher index from its successor.
+    const bool applied = admin_request.index <= std::min(known, master.applied());
+    if (!applied && host_.injected_bug != InjectedBug::nodes_changed_early) return work;
     admin_requests_.pop_front();
     admin_request.complete();
     ++work;

@@ -32,9 +32,7 @@ bool lacks(const std::vector<Start>& starts, Start remembered) {
 void encode_starts(const StartsFile& file, std::vector<std::byte>& out) {
   const std::size_t begin = out.size();
   ByteWriter writer(out);
-  writer.number(kStartsMagic);
-  writer.number(kStartsVersion);
-  write_fields(writer, file.own, file.others);
+  write_fields(writer, kStartsMagic, kStartsVersion, file.own, file.others);
   writer.number(crc32c(ByteView(out).subspan(begin)));
 }
 
