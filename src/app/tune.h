@@ -1,4 +1,4 @@
-// The commands of `escd tune`. See docs/reference/host-tuning.md.
+// The commands of `escd tune`. See docs/reference/tuning.md.
 #pragma once
 
 #include "esc/app/config.h"

@@ -66,7 +66,7 @@ class DpdkLogCapture {
 
 Status rejected(const std::string& what, int error) {
   return fail(Errc::unsupported, what + " (" + DpdkLogCapture::all().first_or(error) +
-                                     "): see /usr/share/doc/escd/reference/kernel-bypass.md for DPDK's "
+                                     "): see /usr/share/doc/escd/reference/tuning.md for DPDK's "
                                      "requirements and the supported network cards");
 }
 
@@ -140,7 +140,7 @@ Status may_open_ports(const std::string& device) {
       return fail(Errc::unsupported,
                   "this process cannot access the IOMMU group of " + device +
                       ": enable the IOMMU, and make " + group +
-                      " accessible to the service user (see /usr/share/doc/escd/reference/kernel-bypass.md)");
+                      " accessible to the service user (see /usr/share/doc/escd/reference/tuning.md)");
     if (has_huge_pages()) return {};
     return fail(
         Errc::unsupported,

@@ -76,7 +76,7 @@ Result<std::optional<Journal>> load_journal(const Machine& machine) {
                 path + " has an unknown version; undo the tuning with the release that applied it");
   if (!journal)
     return fail(Errc::corruption, fmt::format("{} is damaged ({}); repair it, or see \"Recover without the "
-                                              "journal\" in reference/host-tuning.md",
+                                              "journal\" in reference/tuning.md",
                                               path, shown(journal.error().message)));
   if (journal->boot_id != machine.boot_id())
     std::erase_if(journal->entries,
