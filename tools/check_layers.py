@@ -36,6 +36,8 @@ PURE_MODULES = {"migration", "catalog", "coord", "txn"}  # pure as well, though 
 SIMULATED = {"raft", "wire", "logfmt", "dedup", "auth", "coord", "txn", "wal", "store", "peer", "tls", "replica", "controller",
              "broker"}
 
+SOURCE_MAP = Path("docs/reference/source-map.md")
+
 FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
 CODE_SUFFIXES = {".h", ".cpp"}
@@ -203,6 +205,23 @@ def check_meson_needs(root):
                 yield Finding(path, 1, f"{module} links {need}, which is not in a lower layer")
 
 
+def check_source_map(path: Path, text: str) -> Iterator[Finding]:
+    """Compares the page's table of layers with FLOORS. The table has the pure modules in bold."""
+    if path != SOURCE_MAP:
+        return
+    listed = {}
+    for number, line in enumerate(text.splitlines(), 1):
+        if row := re.match(r"\| (\d+) \|", line):
+            listed[int(row[1])] = (number, sorted(re.findall(r"((?:\*\*)?`\w+`(?:\*\*)?) \(", line)))
+    for layer, modules in enumerate(FLOORS):
+        expected = sorted(f"**`{name}`**" if layer == PURE_FLOOR or name in PURE_MODULES else f"`{name}`" for name in modules)
+        number, found = listed.pop(layer, (1, []))
+        if found != expected:
+            yield Finding(path, number, f"layer {layer} must list {', '.join(expected)}")
+    for layer, (number, _) in listed.items():
+        yield Finding(path, number, f"FLOORS has no layer {layer}")
+
+
 def check_purity(path, text, code):
     module = module_of(path)
     if module is None:
@@ -356,6 +375,7 @@ def check_tree(root):
             continue
         findings += check_text(root, path, text)
         findings += check_wording(path, text)
+        findings += check_source_map(path, text)
         if path.suffix not in CODE_SUFFIXES:
             continue
         code = strip_comments_and_strings(text)

@@ -189,6 +189,17 @@ class PlantedViolations(unittest.TestCase):
         self.write("include/esc/wal/bare.h", "int x();\n")
         self.assert_found("bare.h", "#pragma once")
 
+    def test_the_source_map_has_the_layers_of_the_code(self) -> None:
+        page = check_layers.SOURCE_MAP
+        lines = (Path(__file__).resolve().parent.parent / page).read_text().splitlines(keepends=True)
+        table = "".join(line for line in lines if line.removeprefix("| ")[0].isdigit())
+        self.write(page, table)
+        self.assertEqual(self.findings(), [])
+        for old, new, message in (("`replica`", "`store`", "layer 6 must list `replica`"), ("**`coord`**", "`coord`", "layer 4 must list"),
+                                  ("| 13 |", "| 99 |", "layer 13 must list"), ("| 13 |", "| 99 |", "has no layer 99")):
+            self.write(page, table.replace(old, new))
+            self.assert_found(str(page), message)
+
     def test_a_module_without_a_floor(self):
         self.write("src/attic/meson.build", "module_sources = []\n")
         self.assert_found("attic has no layer")
