@@ -275,7 +275,7 @@ def the_service_bypasses_the_kernel_with_the_drop_in(context: Context) -> None:
     for number, keys in enumerate(('datagram_path = "udp"', 'datagram_path = "xdp"', dpdk), 1):
         servers.up[number].run("sudo tee -a /etc/escd/escd.toml; sudo systemctl restart escd", text=f"[tuning.net]\n{keys}\n")
         says(number, "lane_ready" if number == 1 else "no_lane .*drop-in")
-    operator.follow("The packaged service", pages=("docs/reference/kernel-bypass.md",))
+    operator.follow("The packaged service", pages=("docs/reference/tuning.md",))
     for number in (2, 3):
         says(number, "peer_lane_open .*peer=1 ")
     operator.write()
