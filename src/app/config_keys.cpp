@@ -164,12 +164,11 @@ ConfigKey admin_key() {
 }
 
 ConfigKey nodes_key() {
-  ConfigKey key{
-      .path = "cluster.nodes",
-      .kind = KeyKind::node_list,
-      .meaning =
-          "All nodes of the cluster, including this one. Use the same list on every node. After a membership "
-          "change with esctl node, the membership that the cluster stores takes precedence."};
+  ConfigKey key{.path = "cluster.nodes",
+                .kind = KeyKind::node_list,
+                .meaning =
+                    "All nodes, including this one. Use the same list on every node. Membership changes made "
+                    "with esctl node take precedence."};
   key.get_text = [](const Config& config) {
     std::string text;
     for (const ClusterNode& node : config.cluster.nodes) {
@@ -284,13 +283,11 @@ void add_first_listener_keys(std::vector<ConfigKey>& keys) {
                       "certificate and key of [tls]."));
   keys.push_back(
       text(ESC_KEY(kafka.key_file), "Private key of kafka.certificate_file. Empty: that file has the key."));
-  keys.push_back(text(ESC_KEY(kafka.key_password_file),
-                      "File whose first line is the password of the private key of kafka.listen."));
+  keys.push_back(text(ESC_KEY(kafka.key_password_file), "Like tls.key_password_file, for kafka.listen."));
   keys.push_back(text(ESC_KEY(kafka.client_ca_file),
                       "Client CAs that kafka.listen trusts instead of those in tls.client_ca_file."));
-  keys.push_back(
-      text(ESC_KEY(kafka.client_ca_password_file),
-           "File whose first line is the password of a PKCS#12 trust store in kafka.client_ca_file."));
+  keys.push_back(text(ESC_KEY(kafka.client_ca_password_file),
+                      "Like tls.client_ca_password_file, for kafka.client_ca_file."));
   keys.push_back(
       text(ESC_KEY(kafka.principal_from), "Replaces tls.principal_from for kafka.listen, unless empty."));
   keys.push_back(
@@ -306,35 +303,31 @@ void add_admin_keys(std::vector<ConfigKey>& keys) {
                       "certificate and key of [tls]."));
   keys.push_back(
       text(ESC_KEY(admin.key_file), "Private key of admin.certificate_file. Empty: that file has the key."));
-  keys.push_back(text(ESC_KEY(admin.key_password_file),
-                      "File whose first line is the password of the private key of admin.listen."));
+  keys.push_back(text(ESC_KEY(admin.key_password_file), "Like tls.key_password_file, for admin.listen."));
 }
 
 void add_node_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(
       text(ESC_KEY(profile), "Tuning profile: laptop, ci, throughput, latency, or a path to a file."));
   keys.push_back(text(ESC_KEY(data_dir), "Data directory of this node."));
-  keys.push_back(text(ESC_KEY(wal_dir),
-                      "Directory of the write-ahead logs (WAL). Set it to keep them on a separate disk. If "
-                      "empty, the node uses data_dir."));
+  keys.push_back(text(
+      ESC_KEY(wal_dir),
+      "Directory of the write-ahead logs (WAL), for a separate disk. If empty, the node uses data_dir."));
   keys.push_back(number(ESC_KEY(allow_volatile_storage), KeyKind::boolean, 0, 1,
                         "Allow data_dir and wal_dir on a tmpfs, a ramfs or the overlayfs of a container. "
                         "Acknowledged records are then lost at a reboot, or with the container."));
-  keys.push_back(number(
-      "raft_groups", ESC_FIELD(groups), KeyKind::count, 0, 256,
-      "Number of Raft groups in a new cluster. Use the same value on all nodes. With the value 0, a single "
-      "node gets one per data core. A cluster gets 3 or, if all nodes have more data cores, one per data "
-      "core of the smallest node, up to 12 and rounded up to a multiple of the nodes. A node that joins "
-      "later adopts the cluster's number. To increase the number, run esctl cluster raft-groups."));
-  keys.push_back(number(ESC_KEY(node.id), KeyKind::count, 1, kInt32Max,
-                        "Id of this node. It must be unique in the cluster."));
   keys.push_back(
-      text(ESC_KEY(node.name),
-           "Name of this node in the server log's ready message. If empty, the node uses the host name."));
+      number("raft_groups", ESC_FIELD(groups), KeyKind::count, 0, 256,
+             "Number of Raft groups in a new cluster. Use the same value on all nodes. With 0, a single node "
+             "gets one per data core. A cluster gets 3 or, if all nodes have more data cores, one per data "
+             "core of the smallest node, up to 12 and rounded up to a multiple of the nodes. To increase the "
+             "number later, run esctl cluster raft-groups."));
+  keys.push_back(number(ESC_KEY(node.id), KeyKind::count, 1, kInt32Max, "Unique id of this node."));
+  keys.push_back(text(ESC_KEY(node.name),
+                      "Name in the server log's ready message. If empty, the node uses the host name."));
   keys.push_back(text(ESC_KEY(node.rack),
-                      "Rack or availability zone of this node, like broker.rack in Kafka. Consumers with the "
-                      "same client.rack fetch from this node. If empty, the node keeps the rack that the "
-                      "cluster has recorded for it, if any."));
+                      "Rack or availability zone, like Kafka's broker.rack. Consumers with the same "
+                      "client.rack fetch from this node. If empty, the node keeps its recorded rack."));
   keys.push_back(text(ESC_KEY(node.cluster_id),
                       "Expected cluster id. A single node rejects a data directory that is empty or has a "
                       "different id. If empty, the node accepts the stored id."));
@@ -348,23 +341,21 @@ void add_cluster_keys(std::vector<ConfigKey>& keys) {
                       "Name of the cluster. Use the same value on all nodes. For a single node, leave all "
                       "keys of [cluster] empty."));
   keys.push_back(secret(text(ESC_KEY(cluster.secret),
-                             "Shared secret with which the nodes authenticate each other. It must have at "
-                             "least 16 characters, and it is never printed.")));
-  keys.push_back(text(ESC_KEY(cluster.secret_file),
-                      "File that contains the cluster secret. Use it instead of cluster.secret."));
+                             "Secret of at least 16 characters with which the nodes authenticate each other. "
+                             "It is never printed.")));
   keys.push_back(
-      text(ESC_KEY(cluster.previous_secret_file),
-           "File that contains the previous cluster secret. The node accepts both secrets, so that you can "
-           "rotate the secret one node at a time. Remove this key when all nodes have the new secret."));
+      text(ESC_KEY(cluster.secret_file), "File with the cluster secret, instead of cluster.secret."));
+  keys.push_back(text(ESC_KEY(cluster.previous_secret_file),
+                      "File with the previous cluster secret, which the node also accepts during a rotation. "
+                      "Remove this key when all nodes have the new secret."));
   keys.push_back(nodes_key());
   keys.push_back(number(ESC_KEY(cluster.join), KeyKind::boolean, 0, 1,
                         "Join an existing cluster (see esctl node add) and never bootstrap a new one. The "
                         "key has no effect after the node has joined."));
   keys.push_back(listen_key());
-  keys.push_back(
-      address_key(ESC_KEY(kafka.advertise),
-                  "Address that the node advertises to clients of kafka.listen. If empty, the node "
-                  "advertises the listen address."));
+  keys.push_back(address_key(
+      ESC_KEY(kafka.advertise),
+      "Address advertised to clients of kafka.listen. If empty, the node advertises kafka.listen."));
   add_first_listener_keys(keys);
   keys.push_back(listeners_key());
   keys.push_back(
@@ -376,11 +367,9 @@ void add_cluster_keys(std::vector<ConfigKey>& keys) {
                       "Group:ops;Group:sre. Use the same value on all nodes."));
   add_tls_keys(keys);
   add_login_keys(keys);
-  keys.push_back(
-      address_key(ESC_KEY(peer.listen),
-                  "Address on which this node accepts connections from other nodes. Set it if NAT or "
-                  "a proxy forwards the peer address in cluster.nodes to a different address. If "
-                  "empty, the node listens on that peer address."));
+  keys.push_back(address_key(ESC_KEY(peer.listen),
+                             "Listen address for other nodes, behind NAT or a proxy. If empty, the node "
+                             "listens on its peer address in cluster.nodes."));
   keys.push_back(choice(ESC_KEY(peer.tls), kPolicyChoices,
                         "TLS between the nodes, based on the cluster secret. With prefer, the node uses TLS "
                         "if the other node supports it. With require, it rejects unencrypted connections. "
@@ -403,8 +392,8 @@ void add_http_keys(std::vector<ConfigKey>& keys) {
                       "proxy, separated by commas. IP addresses, the machine's host name and this node's "
                       "names in cluster.nodes are always accepted."));
   keys.push_back(duration(ESC_KEY(http.consumer_idle_ms), kMillisecond, 1'000, 86'400'000,
-                          "Idle timeout of a REST API consumer. When it expires, the node closes the "
-                          "consumer without committing the records that the consumer received last."));
+                          "Idle time after which the node closes a REST API consumer, without committing the "
+                          "records that it received last."));
 }
 
 void add_topic_keys(std::vector<ConfigKey>& keys) {
@@ -424,30 +413,27 @@ void add_topic_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(unlimited(number(ESC_KEY(topics.retention_bytes), KeyKind::size, 1 * kMi, 1024 * kTi,
                                   "Default retention size of a partition. The node deletes the oldest "
                                   "segments while the partition is larger.")));
-  keys.push_back(
-      number(ESC_KEY(topics.segment_bytes), KeyKind::size, 1 * kMi, 1 * kGi,
-             "Size at which a partition log rolls to a new segment. Retention deletes only whole segments."));
+  keys.push_back(number(ESC_KEY(topics.segment_bytes), KeyKind::size, 1 * kMi, 1 * kGi,
+                        "Size at which a partition log rolls to a new segment."));
   keys.push_back(number(ESC_KEY(topics.max_message_bytes), KeyKind::size, 1 * kKi, 64 * kMi,
                         "Maximum size of a record batch, after any compression by the producer."));
 }
 
 void add_core_keys(std::vector<ConfigKey>& keys) {
-  keys.push_back(number(ESC_KEY(tuning.cores), KeyKind::count, 0, topo::kCoresMax,
-                        "Number of data cores. Each data core is one thread. With 0, the node chooses the "
-                        "number; escd --print-plan shows the result."));
+  keys.push_back(
+      number(ESC_KEY(tuning.cores), KeyKind::count, 0, topo::kCoresMax,
+             "Number of data cores (worker threads). With 0, the node chooses it; see escd --print-plan."));
   keys.push_back(choice(ESC_KEY(tuning.pin), kPolicyChoices,
-                        "Pin each data core to its own CPU. With prefer, the node pins the cores if there "
-                        "are enough CPUs. With require, it fails to start if there are too few."));
+                        "Pin each data core to its own CPU. If there are too few CPUs, the node runs "
+                        "unpinned (prefer) or fails to start (require)."));
   keys.push_back(choice(ESC_KEY(tuning.idle), kIdleChoices,
                         "Behavior of an idle data core. It sleeps immediately (park), polls for idle_spin_us "
                         "and then sleeps (adaptive), or polls continuously (spin)."));
-  keys.push_back(
-      duration(ESC_KEY(tuning.idle_spin_us), kMicrosecond, 0, 100'000,
-               "Time for which an idle data core polls before it sleeps, if tuning.idle is adaptive."));
+  keys.push_back(duration(ESC_KEY(tuning.idle_spin_us), kMicrosecond, 0, 100'000,
+                          "Polling time before a data core sleeps, if tuning.idle is adaptive."));
   keys.push_back(choice(ESC_KEY(tuning.io_backend), kIoChoices,
-                        "Kernel interface for disk and network I/O. With auto, the node uses io_uring, and "
-                        "falls back to epoll and a thread pool if io_uring is not available. With io_uring, "
-                        "it fails to start instead."));
+                        "Kernel interface for I/O. If io_uring is unavailable, the node falls back to epoll "
+                        "and a thread pool (auto) or fails to start (io_uring)."));
   keys.push_back(cpu_list(ESC_KEY(tuning.cpu_list),
                           "CPUs of the data cores, such as \"2-5\". If empty, the node chooses them."));
   keys.push_back(cpu_list(ESC_KEY(tuning.housekeeping_cpu_list),
@@ -558,9 +544,9 @@ void add_net_keys(std::vector<ConfigKey>& keys) {
 void add_raft_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(duration(ESC_KEY(tuning.raft.heartbeat_ms), kMillisecond, 5, 10'000,
                           "Interval at which an idle Raft leader sends heartbeats."));
-  keys.push_back(duration(ESC_KEY(tuning.raft.election_min_ms), kMillisecond, 20, 60'000,
-                          "Minimum election timeout. A follower starts an election if it receives nothing "
-                          "from the leader within the timeout."));
+  keys.push_back(
+      duration(ESC_KEY(tuning.raft.election_min_ms), kMillisecond, 20, 60'000,
+               "Minimum time without a message from the leader before a follower starts an election."));
   keys.push_back(duration(
       ESC_KEY(tuning.raft.election_max_ms), kMillisecond, 30, 120'000,
       "Maximum election timeout. Each timeout is chosen at random between election_min_ms and this value."));
@@ -570,10 +556,9 @@ void add_raft_keys(std::vector<ConfigKey>& keys) {
 }
 
 void add_consumer_group_keys(std::vector<ConfigKey>& keys) {
-  keys.push_back(duration(ESC_KEY(tuning.consumer_groups.initial_rebalance_delay_ms), kMillisecond, 0,
-                          300'000,
-                          "Time for which the coordinator waits for more members before the first rebalance "
-                          "of an empty consumer group."));
+  keys.push_back(
+      duration(ESC_KEY(tuning.consumer_groups.initial_rebalance_delay_ms), kMillisecond, 0, 300'000,
+               "Delay of an empty consumer group's first rebalance, so that more members can join."));
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.session_timeout_min_ms), kMillisecond, 1, 1'800'000,
                           "Minimum session timeout that a consumer may request."));
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.session_timeout_max_ms), kMillisecond, 1'000,
@@ -581,8 +566,7 @@ void add_consumer_group_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.heartbeat_interval_ms), kMillisecond, 10, 60'000,
                           "Heartbeat interval of consumers that use group.protocol=consumer."));
   keys.push_back(duration(ESC_KEY(tuning.consumer_groups.session_timeout_ms), kMillisecond, 1'000, 86'400'000,
-                          "Session timeout of consumers that use group.protocol=consumer. The coordinator "
-                          "removes a member that sends no heartbeat for this long."));
+                          "Session timeout of consumers that use group.protocol=consumer."));
   keys.push_back(number(ESC_KEY(tuning.consumer_groups.members_max), KeyKind::count, 1, 100'000,
                         "Maximum number of members in a consumer group."));
   keys.push_back(number(ESC_KEY(tuning.consumer_groups.groups_max), KeyKind::count, 1, 1'000'000,
@@ -590,10 +574,9 @@ void add_consumer_group_keys(std::vector<ConfigKey>& keys) {
   keys.push_back(number(ESC_KEY(tuning.consumer_groups.state_bytes_max), KeyKind::size, 1 * kMi, 128 * kMi,
                         "Memory limit per Raft group for consumer group members and offsets. Above it, the "
                         "coordinator rejects offset commits."));
-  keys.push_back(
-      duration(ESC_KEY(tuning.consumer_groups.offsets_retention_ms), kMillisecond, 1'000,
-               std::numeric_limits<std::int64_t>::max() / kMillisecond,
-               "Time for which committed offsets are retained after a consumer group becomes empty."));
+  keys.push_back(duration(ESC_KEY(tuning.consumer_groups.offsets_retention_ms), kMillisecond, 1'000,
+                          std::numeric_limits<std::int64_t>::max() / kMillisecond,
+                          "Retention time of committed offsets after a consumer group becomes empty."));
 }
 
 void add_transaction_keys(std::vector<ConfigKey>& keys) {
@@ -616,11 +599,10 @@ void add_limit_keys(std::vector<ConfigKey>& keys) {
                         "Maximum size of a request other than Produce. The node closes a connection that "
                         "sends a larger request."));
   keys.push_back(number(ESC_KEY(tuning.limits.connection_requests_max), KeyKind::count, 1, 65'536,
-                        "Maximum number of in-flight requests per connection. At this limit, the node pauses "
-                        "reading from the connection."));
-  keys.push_back(number(ESC_KEY(tuning.limits.connection_bytes_max), KeyKind::size, 16 * kKi, 1 * kGi,
-                        "Maximum total size of the in-flight requests of a connection. At this limit, the "
-                        "node pauses reading from the connection."));
+                        "Number of in-flight requests at which the node pauses reading from a connection."));
+  keys.push_back(
+      number(ESC_KEY(tuning.limits.connection_bytes_max), KeyKind::size, 16 * kKi, 1 * kGi,
+             "Total size of in-flight requests at which the node pauses reading from a connection."));
   keys.push_back(
       unlimited(duration(ESC_KEY(tuning.limits.connection_idle_ms), kMillisecond, 1'000, 31'536'000'000,
                          "Time after which the node closes an idle client connection. A connection that "
