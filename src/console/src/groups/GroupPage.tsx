@@ -4,6 +4,7 @@ import { Chart } from '../charts/Chart'
 import { useHistory } from '../charts/history'
 import { RangePicker } from '../charts/RangePicker'
 import { useCluster } from '../cluster/context'
+import { DEFINITIONS } from '../lib/definitions'
 import { count, duration, MISSING } from '../lib/format'
 import { usePolled } from '../lib/hooks'
 import { query, segment } from '../lib/http'
@@ -62,8 +63,8 @@ const partitionColumns: Column<GroupPartition>[] = [
   { title: 'Partition', kind: 'numeric', sort: 'partition', cell: (row) => row.partition },
   { title: 'Committed offset', kind: 'numeric', cell: committedOffset },
   { title: 'End offset', kind: 'numeric', cell: (row) => count(row.end) },
-  { title: 'Lag (records)', kind: 'numeric', sort: 'lag_events', cell: (row) => count(row.lag_events) },
-  { title: 'Lag (time)', kind: 'numeric', sort: 'lag_ms', cell: (row) => duration(row.lag_ms || null) },
+  { title: 'Lag (records)', tooltip: DEFINITIONS.consumerLag, kind: 'numeric', sort: 'lag_events', cell: (row) => count(row.lag_events) },
+  { title: 'Lag (time)', tooltip: DEFINITIONS.consumerLagTime, kind: 'numeric', sort: 'lag_ms', cell: (row) => duration(row.lag_ms || null) },
   { title: 'Member', kind: 'long', cell: assignedMember },
 ]
 
@@ -129,10 +130,10 @@ export function GroupPage({ name }: { name: string }) {
           <>
             <Problem group={group} stalled={stalled} onChange={resource.reload} />
             <Stats>
-              <Stat label="Lag (records)">
+              <Stat label="Lag (records)" tooltip={DEFINITIONS.consumerLag}>
                 <Lag group={group} />
               </Stat>
-              <Stat label="Lag (time)">{duration(group.lag_ms || null)}</Stat>
+              <Stat label="Lag (time)" tooltip={DEFINITIONS.consumerLagTime}>{duration(group.lag_ms || null)}</Stat>
               <Stat label="Members">{count(group.members.length)}</Stat>
               <Stat label="Topics">{count(group.topics.length)}</Stat>
               <Stat label="Partitions">{count(group.total)}</Stat>

@@ -1,3 +1,4 @@
+import { DEFINITIONS } from '../lib/definitions'
 import { count, duration } from '../lib/format'
 import { link, type ListView } from '../lib/route'
 import { Badge } from '../ui/Status'
@@ -33,8 +34,8 @@ const columns: Column<GroupRow>[] = [
   { title: 'State', kind: 'long', sort: 'state', cell: (row) => <StateBadge {...row} /> },
   { title: 'Coordinator', cell: (row) => `Node ${row.coordinator}` },
   { title: 'Members', kind: 'numeric', cell: (row) => count(row.members) },
-  { title: 'Lag (records)', kind: 'numeric', sort: 'lag_events', cell: (row) => <Lag group={row} /> },
-  { title: 'Lag (time)', kind: 'numeric', sort: 'lag_ms', cell: (row) => duration(row.lag_ms || null) },
+  { title: 'Lag (records)', tooltip: DEFINITIONS.consumerLag, kind: 'numeric', sort: 'lag_events', cell: (row) => <Lag group={row} /> },
+  { title: 'Lag (time)', tooltip: DEFINITIONS.consumerLagTime, kind: 'numeric', sort: 'lag_ms', cell: (row) => duration(row.lag_ms || null) },
 ]
 
 export function GroupTable({ list, view, empty }: { list: GroupList; view: ListView; empty: string }) {

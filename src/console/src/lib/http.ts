@@ -1,4 +1,4 @@
-// Requests to the node that serves the console. See docs/reference/http-api.md.
+// Requests to the node that serves the console. See docs/reference/openapi.yaml.
 
 export class HttpError extends Error {
   constructor(

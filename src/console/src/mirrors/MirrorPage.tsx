@@ -1,3 +1,4 @@
+import { DEFINITIONS } from '../lib/definitions'
 import { count, duration } from '../lib/format'
 import { query, segment } from '../lib/http'
 import { link, useListView, type ListView } from '../lib/route'
@@ -18,9 +19,9 @@ const columns: Column<MirrorTopic>[] = [
   { title: 'Topic', sort: 'name', cell: ({ name }) => <a href={link('topics', name)}><LongName name={name} /></a> },
   { title: 'State', sort: 'state', cell: ({ state }) => <StateBadge state={state} /> },
   { title: 'Partitions', kind: 'numeric', sort: 'partitions', cell: (topic) => count(topic.partitions) },
-  { title: 'Lag (records)', kind: 'numeric', sort: 'lag_records', cell: (topic) => count(topic.lag_records) },
-  { title: 'Lag (time)', kind: 'numeric', sort: 'lag_ms', cell: (topic) => duration(topic.lag_ms) },
-  { title: 'Missed offsets', kind: 'numeric', sort: 'missed', cell: (topic) => count(topic.missed) },
+  { title: 'Lag (records)', tooltip: DEFINITIONS.mirrorLag, kind: 'numeric', sort: 'lag_records', cell: (topic) => count(topic.lag_records) },
+  { title: 'Lag (time)', tooltip: DEFINITIONS.mirrorLagTime, kind: 'numeric', sort: 'lag_ms', cell: (topic) => duration(topic.lag_ms) },
+  { title: 'Missed offsets', tooltip: DEFINITIONS.missed, kind: 'numeric', sort: 'missed', cell: (topic) => count(topic.missed) },
 ]
 
 function Details({ mirror, view }: { mirror: Mirror; view: ListView }) {
@@ -32,9 +33,9 @@ function Details({ mirror, view }: { mirror: Mirror; view: ListView }) {
         {mirror.source_cluster_id && ` (cluster ${mirror.source_cluster_id})`}
       </p>
       <Stats>
-        <Stat label="Lag (records)">{count(mirror.lag_records)}</Stat>
-        <Stat label="Lag (time)">{duration(mirror.lag_ms)}</Stat>
-        <Stat label="Last round">{lastRound(mirror, mirror.at)}</Stat>
+        <Stat label="Lag (records)" tooltip={DEFINITIONS.mirrorLag}>{count(mirror.lag_records)}</Stat>
+        <Stat label="Lag (time)" tooltip={DEFINITIONS.mirrorLagTime}>{duration(mirror.lag_ms)}</Stat>
+        <Stat label="Last round" tooltip={DEFINITIONS.lastRound}>{lastRound(mirror, mirror.at)}</Stat>
         <Stat label="Following topics">{count(mirror.following_topics)}</Stat>
         <Stat label="Promoted topics">{count(mirror.promoted_topics)}</Stat>
       </Stats>

@@ -1,5 +1,6 @@
 import { DatabaseBackup } from 'lucide-react'
 
+import { DEFINITIONS } from '../lib/definitions'
 import { count, duration, plural } from '../lib/format'
 import { link } from '../lib/route'
 import { Command, CommandMenu } from '../ui/Command'
@@ -29,9 +30,9 @@ export function MirrorTable({ list: { at, mirrors } }: { list: MirrorList }) {
     { title: 'Problems', kind: 'long', cell: (mirror) => <ProblemBadge mirror={mirror} now={at} /> },
     { title: 'Source', kind: 'long', cell: ({ source }) => <LongName name={source} /> },
     { title: 'Topics', kind: 'numeric', cell: (mirror) => count(mirror.following_topics + mirror.promoted_topics) },
-    { title: 'Lag (records)', kind: 'numeric', cell: (mirror) => count(mirror.lag_records) },
-    { title: 'Lag (time)', kind: 'numeric', cell: (mirror) => duration(mirror.lag_ms) },
-    { title: 'Last round', kind: 'numeric', cell: (mirror) => lastRound(mirror, at) },
+    { title: 'Lag (records)', tooltip: DEFINITIONS.mirrorLag, kind: 'numeric', cell: (mirror) => count(mirror.lag_records) },
+    { title: 'Lag (time)', tooltip: DEFINITIONS.mirrorLagTime, kind: 'numeric', cell: (mirror) => duration(mirror.lag_ms) },
+    { title: 'Last round', tooltip: DEFINITIONS.lastRound, kind: 'numeric', cell: (mirror) => lastRound(mirror, at) },
   ]
   return <Table label="Mirrors" columns={columns} rows={mirrors} rowKey={({ name }) => name} empty="" />
 }

@@ -1,4 +1,5 @@
 import type { NodeState } from '../cluster/api'
+import { DEFINITIONS } from '../lib/definitions'
 import { bytes, count, duration, MISSING, percent, type Format } from '../lib/format'
 import { Table, type Column } from '../ui/Table'
 import { DiskUsage, NodeBadge, NodeLink } from './cells'
@@ -13,9 +14,9 @@ const identity: Column<NodeState>[] = [
 ]
 
 const resources: Column<NodeState>[] = [
-  measured('CPU', percent, ({ load }) => load.cpu_percent),
+  { ...measured('CPU', percent, ({ load }) => load.cpu_percent), tooltip: DEFINITIONS.cpu },
   measured('Memory', bytes, ({ load }) => load.memory_bytes),
-  { title: 'Disk', kind: 'numeric', cell: (node) => <DiskUsage disks={node.disks} /> },
+  { title: 'Disk', tooltip: DEFINITIONS.disk, kind: 'numeric', cell: (node) => <DiskUsage disks={node.disks} /> },
 ]
 
 const summaryColumns = [

@@ -1,6 +1,7 @@
 import { ChevronDown, ChevronRight } from 'lucide-react'
 import { memo } from 'react'
 
+import { DEFINITIONS } from '../lib/definitions'
 import { bytes, count, MISSING, preciseTime } from '../lib/format'
 import { Badge } from '../ui/Status'
 import type { KafkaRecord } from './api'
@@ -34,7 +35,8 @@ export function RecordHeader({ fields }: { fields: string[] }) {
 }
 
 function Outcome({ record }: { record: KafkaRecord }) {
-  return record.transaction === 'aborted' ? <Badge tone="bad">aborted</Badge> : isUndecided(record) && <Badge tone="warn">undecided</Badge>
+  if (record.transaction === 'aborted') return <Badge tone="bad">aborted</Badge>
+  return isUndecided(record) && <Badge tone="warn" tooltip={DEFINITIONS.undecided}>undecided</Badge>
 }
 
 function FieldCells({ record, fields }: { record: KafkaRecord; fields: string[] }) {

@@ -1,5 +1,6 @@
 import type { GroupList } from '../groups/api'
 import { Lag } from '../groups/GroupTable'
+import { DEFINITIONS } from '../lib/definitions'
 import { bytes, count, duration, MISSING } from '../lib/format'
 import { usePolled } from '../lib/hooks'
 import { query } from '../lib/http'
@@ -31,11 +32,11 @@ export function TopicSummary({ topic }: { topic: Topic }) {
     <>
       {!topic.known && <Notice tone="warn">The record count is unknown because some partitions have no leader.</Notice>}
       <Stats>
-        <Stat label={topic.compacted ? 'Records, at most' : 'Records'}>{count(topic.known ? topic.records : null)}</Stat>
+        <Stat label={topic.compacted ? 'Records, at most' : 'Records'} tooltip={DEFINITIONS.topicRecords}>{count(topic.known ? topic.records : null)}</Stat>
         <Stat label="Partitions">{count(topic.total)}</Stat>
         <Stat label="Size of one replica">{bytes(topic.known ? topic.bytes : null)}</Stat>
         <Stat label="Records/s">{count(topic.events_per_second)}</Stat>
-        <Stat label="Growth per day">
+        <Stat label="Growth per day" tooltip={DEFINITIONS.growth}>
           <Growth topic={topic} />
         </Stat>
         <Stat label="Newest record">{typeof newest === 'number' ? `${duration(Math.max(0, Date.now() - newest))} ago` : MISSING}</Stat>

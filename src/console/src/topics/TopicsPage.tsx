@@ -1,6 +1,7 @@
 import { Layers, Plus } from 'lucide-react'
 
 import { useCluster } from '../cluster/context'
+import { DEFINITIONS } from '../lib/definitions'
 import { bytes, count, plural } from '../lib/format'
 import { usePolled } from '../lib/hooks'
 import { query } from '../lib/http'
@@ -36,10 +37,10 @@ const columns: Column<TopicRow>[] = [
   { title: 'Topic', sort: 'name', cell: topicLink },
   { title: 'Replicas', cell: replication },
   { title: 'Partitions', kind: 'numeric', sort: 'partitions', cell: (topic) => count(topic.partitions) },
-  { title: 'Records', kind: 'numeric', sort: 'records', cell: (topic) => (topic.without_leader === 0 ? count(topic.records) : 'Unknown') },
+  { title: 'Records', tooltip: DEFINITIONS.topicRecords, kind: 'numeric', sort: 'records', cell: (topic) => (topic.without_leader === 0 ? count(topic.records) : 'Unknown') },
   { title: 'Records/s', kind: 'numeric', sort: 'events_per_second', cell: (topic) => count(topic.events_per_second) },
   { title: 'Size', kind: 'numeric', sort: 'bytes', cell: (topic) => bytes(topic.bytes) },
-  { title: 'Growth per day', kind: 'numeric', sort: 'bytes_per_day', cell: (topic) => <Growth topic={topic} /> },
+  { title: 'Growth per day', tooltip: DEFINITIONS.growth, kind: 'numeric', sort: 'bytes_per_day', cell: (topic) => <Growth topic={topic} /> },
 ]
 
 export function TopicsPage() {

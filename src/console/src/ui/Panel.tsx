@@ -21,10 +21,10 @@ export function Stats({ children }: { children: ReactNode }) {
   return <dl className="stats panel">{children}</dl>
 }
 
-export function Stat({ label, children }: { label: string; children: ReactNode }) {
+export function Stat({ label, tooltip, children }: { label: string; tooltip?: string; children: ReactNode }) {
   return (
     <div className="stat">
-      <dt>{label}</dt>
+      <dt title={tooltip}>{label}</dt>
       <dd>{children}</dd>
     </div>
   )

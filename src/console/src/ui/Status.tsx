@@ -5,8 +5,8 @@ export type Tone = 'ok' | 'warn' | 'bad' | 'info' | 'neutral'
 
 const ICONS = { ok: CircleCheck, warn: TriangleAlert, bad: CircleAlert, info: Info, neutral: Info }
 
-export function Badge({ tone = 'neutral', children }: { tone?: Tone; children: ReactNode }) {
-  return <span className={`badge ${tone}`}>{children}</span>
+export function Badge({ tone = 'neutral', tooltip, children }: { tone?: Tone; tooltip?: string; children: ReactNode }) {
+  return <span className={`badge ${tone}`} title={tooltip}>{children}</span>
 }
 
 export function Notice(props: { tone?: Tone; icon?: LucideIcon; role?: 'alert' | 'status'; children: ReactNode }) {

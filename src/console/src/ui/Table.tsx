@@ -8,6 +8,7 @@ import { Empty } from './States'
 
 export interface Column<Row> {
   title: string
+  tooltip?: string
   cell: (row: Row) => ReactNode
   kind?: 'numeric' | 'long' | 'actions' // numeric: right-aligned, sorts descending first; long: gets its own line in a stacked table
   sort?: string | ((row: Row) => number | string) // the API's sort key, or a function if the browser sorts
@@ -68,7 +69,7 @@ function Headers<Row>({ columns, sort, setSort, stacked }: SortProps<Row> & { st
     const direction = sort === sortKey(column) ? 'ascending' : sort === `-${sortKey(column)}` ? 'descending' : undefined
     const Icon = direction ? { ascending: ArrowUp, descending: ArrowDown }[direction] : ChevronsUpDown
     return (
-      <th key={column.title} role="columnheader" scope="col" className={column.kind} aria-sort={direction}>
+      <th key={column.title} role="columnheader" scope="col" className={column.kind} aria-sort={direction} title={column.tooltip}>
         {column.sort && !stacked ? (
           <button type="button" onClick={() => setSort(nextSort(column, sort))}>
             {column.title}
