@@ -127,7 +127,9 @@ void Logger::write_dropped_note() {
                          .level = LogLevel::warn,
                          .source = "log",
                          .event = "log_lines_dropped",
-                         .fields = {{"count", dropped - dropped_reported_}, {"total", dropped}},
+                         .fields = {{"count", dropped - dropped_reported_},
+                                    {"total", dropped},
+                                    {"fix", "find the most frequent message, and correct its cause"}},
                          .suppressed = 0});
   write_line(text, length);
   dropped_reported_ = dropped;

@@ -166,7 +166,9 @@ void Leadership::evaluate_fitness(Nanos now) {
   } else if (leads && !handing_over() && now - full_since_ >= context.options.timeouts.disk_stall) {
     full_since_ = now;  // retry after the same delay if the transfer fails
     if (parts_.log.transfer_leadership(NodeId(0))) {
-      context.logger.warn("leadership_offered", {{"group", context.options.id}, {"why", "the disk is full"}});
+      context.logger.warn("leadership_offered", {{"group", context.options.id},
+                                                 {"why", "the disk is full"},
+                                                 {"fix", "free disk space on this node"}});
     }
   }
 }

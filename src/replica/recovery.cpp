@@ -147,7 +147,8 @@ Status Recovery::open_log(wal::RecoveryReport& report) {
     context.logger.warn("wal_torn_tail",
                         {{"group", group},
                          {"detail", report.torn_detail},
-                         {"effect", "an unfinished write that was never acknowledged is ignored"}});
+                         {"effect", "an unfinished write that was never acknowledged is ignored"},
+                         {"fix", "no action is needed"}});
   }
   if (!report.warning.empty())
     context.logger.warn("wal_warning", {{"group", group}, {"detail", report.warning}});

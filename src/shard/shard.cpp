@@ -241,7 +241,10 @@ void Shard::on_clocks(RaftGroupId group, std::optional<WallMs> distance) {
 }
 
 void Shard::on_failed(RaftGroupId group, const std::string& what) {
-  log_.error("group_failed", {{"group", group}, {"what", what}});
+  log_.error("group_failed",
+             {{"group", group},
+              {"what", what},
+              {"fix", "look up the message exiting, which follows, in docs/reference/log-messages.md"}});
   control_.fail(what);
 }
 
@@ -309,7 +312,10 @@ void Shard::pin() {
   CPU_ZERO(&set);
   CPU_SET(*options_.cpu, &set);
   if (::pthread_setaffinity_np(::pthread_self(), sizeof set, &set) != 0) {
-    log_.warn("pin_failed", {{"core", options_.core}, {"cpu", *options_.cpu}});
+    log_.warn("pin_failed",
+              {{"core", options_.core},
+               {"cpu", *options_.cpu},
+               {"fix", "check which CPUs the service may use; the kernel schedules this data core freely"}});
   }
 }
 

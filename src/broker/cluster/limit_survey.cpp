@@ -156,9 +156,12 @@ void LimitSurvey::log_exhausted_inodes() {
   const io::DiskSpaces disks = io::report_disk(context_.env().disk).space;
   for (const auto& [key, disk] : {std::pair("data_dir", disks.data), std::pair("wal_dir", disks.log)}) {
     if (disk.total_inodes == 0 || disk.free_inodes > 0) continue;
-    context_.log().log_limited(
-        inodes_limiter_, obs::LogLevel::warn, "inodes_exhausted",
-        {{"directory", context_.options().of_file(key)}, {"inodes", disk.total_inodes}});
+    context_.log().log_limited(inodes_limiter_, obs::LogLevel::warn, "inodes_exhausted",
+                               {{"directory", context_.options().of_file(key)},
+                                {"inodes", disk.total_inodes},
+                                {"fix",
+                                 "check df -i; delete topics with many partitions, or move the data to a "
+                                 "file system with more inodes"}});
   }
 }
 

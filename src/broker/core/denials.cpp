@@ -103,7 +103,10 @@ void Denials::drop_one(Principals::iterator grown) {
                    {{"principal", cut(largest->first, kLoggedBytes)},
                     {"list_only", list_only_},
                     {"limit", kCountMax},
-                    {"dropped_total", dropped_}});
+                    {"dropped_total", dropped_},
+                    {"fix",
+                     "give the principal a prefixed ACL, or correct the client; its list of denied requests "
+                     "is incomplete"}});
   if (principal.index.empty()) principals_.erase(largest);
 }
 

@@ -64,8 +64,12 @@ void Limits::measure(Limit limit, std::uint64_t used, std::uint64_t maximum,
 void Limits::reject(Limit limit, std::string subject, std::uint64_t count) {
   Row& row = rows_[std::to_underlying(limit)];
   row.rejections->add(count);
-  log_.log_limited(row.rejection_limiter, obs::LogLevel::warn, "limit_rejected",
-                   {{"limit", row.published.name}, {"subject", subject}});
+  log_.log_limited(
+      row.rejection_limiter, obs::LogLevel::warn, "limit_rejected",
+      {{"limit", row.published.name},
+       {"subject", subject},
+       {"fix",
+        "delete unused resources or raise the limit; see limit_near in docs/reference/log-messages.md"}});
   row.rejected = std::move(subject);
 }
 

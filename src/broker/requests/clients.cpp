@@ -164,7 +164,8 @@ void Clients::evict_stalled(Nanos now) {
          {"reason", connection.sending() ? "does not read its answers" : "does not finish its request"},
          {"holds_bytes", held},
          {"stalled_ms", stalled / kMillisecond},
-         {"evictions_total", context_.metrics().evictions.value()}});
+         {"evictions_total", context_.metrics().evictions.value()},
+         {"fix", "check why the client has stalled; other clients were waiting for its memory"}});
     connection.close();
   });
 }

@@ -297,7 +297,10 @@ void Checkpointer::give_up(Errc code, const char* what, StateSaver::Outcome outc
     retry_at_ = parts_.context.now + kRetryAfter;
     files_changed_ = true;
     parts_.context.logger.warn("checkpoint_delayed",
-                               {{"group", parts_.context.options.id}, {"while", what}, {"cause", code}});
+                               {{"group", parts_.context.options.id},
+                                {"while", what},
+                                {"cause", code},
+                                {"fix", "free disk space; the WAL grows until a checkpoint succeeds"}});
     return;
   }
   parts_.context.fail(std::string("checkpoint in ") + parts_.context.options.data_directory + ": " + what +

@@ -310,7 +310,12 @@ std::uint32_t Peers::flush_senders(Nanos now) {
     work += to->flush(*links_, parts_.ring, parts_.log.reader(), now);
     if (const std::string why = to->take_read_error(); !why.empty()) {
       parts_.context.logger.error(
-          "wal_read_failed", {{"group", parts_.context.options.id}, {"for", to->peer()}, {"detail", why}});
+          "wal_read_failed",
+          {{"group", parts_.context.options.id},
+           {"for", to->peer()},
+           {"detail", why},
+           {"fix",
+            "check the disk (dmesg, SMART); see group_damage_found in docs/reference/log-messages.md"}});
       if (to->read_damage()) parts_.context.report_damage(why);
     }
     senders_idle_ = senders_idle_ && to->idle();

@@ -170,7 +170,10 @@ void Compactor::on_done(Errc code) {
       group_.context.logger.error("compaction_given_up",
                                   {{"partition", name},
                                    {"cause", partition.log().last_error()},
-                                   {"effect", "the partition is not compacted and keeps growing"}});
+                                   {"effect", "the partition is not compacted and keeps growing"},
+                                   {"fix",
+                                    "with three or more nodes the replica resynchronizes automatically; "
+                                    "otherwise restore a backup"}});
       return;
     default:
       if (partition.deleted()) return;

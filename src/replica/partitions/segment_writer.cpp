@@ -259,10 +259,12 @@ void SegmentWriter::wait_for_space(Write& write) {
   retry_at_ = now_ + kRetryAfterNoSpace;
   if (disk_full_) return;
   disk_full_ = true;
-  log_.warn("disk_full",
-            {{"group", options_.group},
-             {"directory", options_.directory},
-             {"effect", "produce requests are rejected with a retriable error until space is available"}});
+  log_.warn(
+      "disk_full",
+      {{"group", options_.group},
+       {"directory", options_.directory},
+       {"effect", "produce requests are rejected with a retriable error until space is available"},
+       {"fix", "free disk space, delete topics or records, or lower retention.ms and retention.bytes"}});
 }
 
 // Lets the ring reclaim batches that were written or are no longer needed.

@@ -58,8 +58,11 @@ void Snapshots::give_up() {
   } else {
     pause_ = 0;
     failing_ = why;
-    group_.context.logger.warn(
-        "snapshot_given_up", {{"group", group_.context.options.id}, {"from", fetch_->from()}, {"why", why}});
+    group_.context.logger.warn("snapshot_given_up",
+                               {{"group", group_.context.options.id},
+                                {"from", fetch_->from()},
+                                {"why", why},
+                                {"fix", "the node retries automatically; if its disk is full, free space"}});
   }
   end({});
 }

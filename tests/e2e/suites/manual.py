@@ -1,4 +1,4 @@
-"""Checks the manual: its commands run, its links resolve, and it explains every warning and error of the server log."""
+"""Checks the manual: its commands run, its links resolve, and every warning and error of the server log has a remedy."""
 
 import os
 import re
@@ -13,26 +13,38 @@ from harness.reader import follow
 
 PLAYBOOK = "docs/reference/log-messages.md"
 # The argument that is the event: a name, a choice between two, or a variable.
-LOGGED = [
+CALLS = [
     re.compile(r"\.(?:warn|error)\(([^{;]*?)(?:,\s*\{|\);)"),
     re.compile(r"log_limited\([^,{;]+,(?!\s*obs::LogLevel::(?:info|debug))[^,{;]+,([^{;]*?),\s*\{"),
-    re.compile(r"(?:[Ff]inding|Level::warn)[^;]*?\.event = ([^,;]*)[,;]"),  # what a variable may be
 ]
+# What a variable may be. The function that sets the event also sets the fix.
+ASSIGNMENT = re.compile(r"(?:[Ff]inding|Level::warn)[^;]*?\.event = ([^,;]*)[,;]")
+FIX = re.compile(r'\{"fix",|\.fix =')
 
 
-def events_of(source: str) -> Iterator[str]:
-    """Names of the warnings and errors that it logs."""
-    for argument in (found[1] for pattern in LOGGED for found in pattern.finditer(source)):
-        yield from re.findall(r'"([a-z_]+)"', argument)
+def sites_of(source: str) -> Iterator[tuple[str, str]]:
+    """Yields the event argument of each warning or error, and the code that gives it its fields."""
+    for found in (found for pattern in CALLS for found in pattern.finditer(source)):
+        yield found[1], source[found.start():].partition(");\n")[0]
+    for found in ASSIGNMENT.finditer(source):
+        yield found[1], source[:found.end()].rpartition("\n}\n")[2] + source[found.end():].partition("\n}\n")[0]
 
 
 @test()
 def the_playbook_explains_every_warning_and_error(context: Context) -> None:
-    logged = {event for path in (ROOT / "src").rglob("*.cpp") for event in events_of(path.read_text())}
+    """An event needs no entry if each of its call sites has a `fix` field."""
+    sources = [path.read_text() for path in (ROOT / "src").rglob("*.cpp")]
+    sites = [(event, code) for source in sources for argument, code in sites_of(source) for event in re.findall(r'"([a-z_]+)"', argument)]
+    logged = {event for event, _ in sites}
+    without_fix = {event for event, code in sites if not FIX.search(code)}
     explained = [match[1] for match in (re.fullmatch(r"### `(\w+)`", heading) for heading in headings(PLAYBOOK)) if match]
     check_equal(sorted(explained), explained, "the order of the headings")
-    check_equal((sorted(logged - set(explained)), sorted(set(explained) - logged)), ([], []), "events without a heading, headings without an event")
-    context.note(f"{len(logged)} events")
+    check_equal(sorted(without_fix - set(explained)), [], "events that have neither a heading nor a fix field at each call site")
+    check_equal(sorted(set(explained) - logged), [], "headings without an event")
+    cells = re.findall(r"^\| (`[a-z_`, ]+`) \|", (ROOT / PLAYBOOK).read_text(), re.MULTILINE)
+    listed = re.findall(r"\w+", " ".join(cells))
+    check_equal([event for event in listed if not any(f'"{event}"' in source for source in sources)], [], "rows without an event")
+    context.note(f"{len(logged)} events, {len(without_fix)} without a fix field")
 
 
 def anchor(heading: str) -> str:

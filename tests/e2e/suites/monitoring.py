@@ -2,20 +2,12 @@
 
 import json
 import re
-from pathlib import Path
 
 from harness.cases import Context, check, check_equal, test
+from harness.metrics_page import documented
+from harness.programs import ROOT
 
-ROOT = Path(__file__).resolve().parents[3]
 MONITORING = ROOT / "tools" / "package" / "monitoring"
-PAGE = ROOT / "docs" / "reference" / "metrics.md"
-
-
-def documented() -> dict[str, tuple[str, set[str]]]:
-    """Name -> (type, labels)."""
-    row = re.compile(r"\| `([a-z_]+)` \| (counter|gauge|histogram) \| ([a-z_, ]*)\|")
-    rows = [row.match(line) for line in PAGE.read_text(encoding="utf-8").splitlines()]
-    return {m[1]: (m[2], {label.strip() for label in m[3].split(",")} - {""}) for m in rows if m}
 
 
 def check_expression(expression: str) -> None:
@@ -25,9 +17,9 @@ def check_expression(expression: str) -> None:
     labels: set[str] = {"job", "instance", "cluster", "le"}
     for name in names:
         base = name.removesuffix("_bucket")
-        check(base in known and (base == name or known[base][0] == "histogram"), f"{expression}: there is no metric {name}")
-        check(known[base][0] == "gauge" or "rate(" in expression or "increase(" in expression, f"{expression}: {name} only grows")
-        labels |= known[base][1]
+        check(base in known and (base == name or known[base].type == "histogram"), f"{expression}: there is no metric {name}")
+        check(known[base].type == "gauge" or "rate(" in expression or "increase(" in expression, f"{expression}: {name} only grows")
+        labels |= known[base].labels
     by = {label.strip() for listed in re.findall(r"(?:by|on) \(([^)]*)\)", expression) for label in listed.split(",")}
     check_equal(by - labels, set(), f"{expression}: labels that are not there")
 
@@ -43,13 +35,11 @@ def every_panel_and_alarm_asks_for_metrics_that_exist(context: Context) -> None:
 
 
 @test()
-def every_alarm_is_in_the_table_of_the_manual(context: Context) -> None:
-    """Each alert has a row in the section "Alerts", and that row names the metrics of its expression."""
-    section = PAGE.read_text(encoding="utf-8").split("\n## Alerts\n")[1].split("\n## ")[0]
-    rows = dict(re.findall(r"^\| `(Escd\w+)` (.*)$", section, re.MULTILINE))
-    alerts = dict(re.findall(r"- alert: (\w+)\n +expr: (.*)", (MONITORING / "alerts.yml").read_text(encoding="utf-8")))
-    check(len(alerts) > 10, "alerts.yml has alerts")
-    check_equal(set(rows), set(alerts), "the alerts in the table")
-    for alert, expression in alerts.items():
-        for name in re.findall(r"\b(?:esc|process)_[a-z_]+\b", expression):
-            check(name in rows[alert], f"the row of {alert} does not name {name}")
+def every_alert_has_a_summary_and_a_description(context: Context) -> None:
+    """The summary states the problem, and the description says what to do."""
+    rules = (MONITORING / "alerts.yml").read_text(encoding="utf-8").split("- alert: ")[1:]
+    check(len(rules) > 10, "alerts.yml has alerts")
+    annotations = re.compile(r'^ {8}annotations:\n {10}summary: "[^"\n]+"\n {10}description: "[^"\n]+"$', re.MULTILINE)
+    check_equal([rule.split()[0] for rule in rules if not annotations.search(rule)], [], "alerts without a summary or a description")
+    for page in set(re.findall(r"docs/[\w/-]+\.md", "".join(rules))):
+        check((ROOT / page).exists(), f"an alert refers to {page}, which does not exist")

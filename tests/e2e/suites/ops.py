@@ -7,11 +7,11 @@ import socket
 import time
 import urllib.error
 import urllib.request
-from pathlib import Path
 
 from harness.cases import check, check_equal, eventually, test
 from harness.cluster import STEADY, Cluster
 from harness.exposition import Exposition
+from harness.metrics_page import Metric, documented, rewrite
 from harness.mirrors import Mirror, Site
 from harness.patience import Patience
 from harness.protocol import RawClient
@@ -22,7 +22,6 @@ RECORDS = 3000
 PARTITIONS = 6
 # Each partition holds 400 or 500 records: in whatever order a consumer reads so many, it ends within one of them.
 CONSUMED = 1050
-METRICS_PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference" / "metrics.md"
 
 
 def admin_port(server):
@@ -47,13 +46,6 @@ def scrape(port):
     status, kind, text = get(port, "/metrics")
     check_equal((status, kind), (200, "text/plain; version=0.0.4; charset=utf-8"), "/metrics")
     return Exposition(text)
-
-
-def documented():
-    """Name -> (type, labels) of every row of docs/reference/metrics.md."""
-    row = re.compile(r"\| `([a-z_]+)` \| (counter|gauge|histogram) \| ([a-z_, ]*)\|")
-    rows = [row.match(line) for line in METRICS_PAGE.read_text(encoding="utf-8").splitlines()]
-    return {m[1]: (m[2], {label.strip() for label in m[3].split(",")} - {""}) for m in rows if m}
 
 
 def consume_some(bootstrap, group, topic, count):
@@ -136,14 +128,18 @@ def pages_with_a_mirror(context, cluster, ports):
 
 def check_pages(cluster, pages, began):
     """Every metric has its row in docs/reference/metrics.md and every row its metric; what they say of the processes is so."""
+    if "ESC_UPDATE_MANUAL" in os.environ:
+        rewrite({name: Metric(family.type, frozenset(family.label_names() - {"cluster"}), family.help)
+                 for page in pages for name, family in page.families.items() if family.samples})
     wanted = documented()
     for node, page in zip(cluster.nodes, pages):
         check_equal(set(page.families), set(wanted) & set(page.families), "served, but not in docs/reference/metrics.md")
         for name, family in page.families.items():
-            check_equal(family.type, wanted[name][0], f"type of {name}")
+            check_equal(family.type, wanted[name].type, f"type of {name}")
+            check_equal(family.help, wanted[name].help, f"description of {name}; run again with ESC_UPDATE_MANUAL=1")
             if family.samples:
                 cluster = set() if name.startswith("process_") else {"cluster"}
-                check_equal(family.label_names(), wanted[name][1] | cluster, f"labels of {name}")
+                check_equal(family.label_names(), wanted[name].labels | cluster, f"labels of {name}")
         check(abs(page.total("process_open_fds") - len(os.listdir(f"/proc/{node.pid}/fd"))) < 20, "process_open_fds")
         check(began - 2 <= page.total("process_start_time_seconds") <= time.time() + 2, "process_start_time_seconds")
         check(abs(page.total("process_resident_memory_bytes") / 2**20 - node.rss_mb()) < 50, "process_resident_memory_bytes")
