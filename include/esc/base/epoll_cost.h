@@ -5,7 +5,7 @@
 
 namespace esc {
 
-// docs/performance.md has the measurements.
+// perf/README.md has the measurements.
 inline constexpr std::string_view kEpollCost =
     "Records are as durable as with io_uring, but expect about a quarter more latency, more CPU time and a "
     "lower peak throughput";
