@@ -1,4 +1,4 @@
-// Renders slow requests and latency budgets as JSON. docs/reference/http-api.md describes the fields.
+// Renders slow requests and latency budgets as JSON. docs/reference/openapi.yaml describes the fields.
 #pragma once
 
 #include <string>

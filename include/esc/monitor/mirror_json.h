@@ -1,4 +1,4 @@
-// Renders the summary of a mirror for the console (docs/reference/http-api.md#mirrors). The size of the JSON
+// Renders the summary of a mirror for the console (docs/reference/openapi.yaml). The size of the JSON
 // does not grow with the number of topics.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Renders the planner's state and the moves of Raft groups for the HTTP API (docs/reference/http-api.md).
+// Renders the planner's state and the moves of Raft groups for the HTTP API (docs/reference/openapi.yaml).
 #pragma once
 
 #include <span>

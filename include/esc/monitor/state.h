@@ -29,7 +29,7 @@ class State {
   State(const State&) = delete;
   State& operator=(const State&) = delete;
 
-  // Returns the state as JSON (docs/reference/http-api.md). The result is cached for one second.
+  // Returns the state as JSON (docs/reference/openapi.yaml). The result is cached for one second.
   [[nodiscard]] Task<Json> newest();
 
   // Returns the node reports that the last newest() used. They are valid until the next newest().

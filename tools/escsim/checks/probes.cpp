@@ -46,7 +46,7 @@ constexpr std::array<ProbeInfo, kProbes> kProbeInfos = {{
     // "until retention, compaction or an explicit deletion removes it". The record must have been sent before
     // that deletion was acknowledged.
     {"tolerance: a record is deleted before any node shows it"},
-    // "Guarantees 3 and 4 need feature level 5". The topic must have been created below that level.
+    // The cluster "lacks the guarantees that need feature level 5". The topic must predate that level.
     {"tolerance: a deletion below feature level 5"},
     // The observers miss a batch that a node commits while it starts, or in the iteration that deletes its
     // topic.

@@ -24,8 +24,8 @@ inline constexpr std::string_view kCanaryTopic = "__esctl_canary";
 inline constexpr std::array<std::pair<std::string_view, std::string_view>, 2> kCanarySettings = {
     {{"retention.ms", "3600000"}, {"segment.bytes", "1048576"}}};
 
-// The optional parts of a response, as bits. docs/reference/kafka-api.md lists the permissions that they
-// need.
+// The optional parts of a response, as bits. docs/formats/kafka-extensions.md lists the permissions
+// that they need.
 namespace status_section {
 inline constexpr std::int32_t kSettings = 1;
 inline constexpr std::int32_t kClients = 2;
