@@ -49,8 +49,9 @@ void add_group_reset(CLI::App& parent, const Options& options, Command& chosen) 
   app->add_flag("--create", reset->create, "Create the consumer group if it does not exist");
   app->footer(
       "\n"
-      "An offset that is out of range is replaced by the earliest or latest offset. The exit code is 1 if\n"
-      "the consumer group has active members, and 3 if it, a topic or a partition does not exist.\n\n"
+      "An offset before the start becomes the earliest offset. An offset that no selected partition has\n"
+      "reached is an error, and --shift-by stops at the end. The exit code is 1 if the consumer group has\n"
+      "active members, and 3 if it, a topic or a partition does not exist.\n\n"
       "EXAMPLES\n"
       "  esctl group reset billing --all-topics --to 2h --execute\n"
       "  esctl group reset billing --topic orders --partition 3 --shift-by 1 --execute\n"

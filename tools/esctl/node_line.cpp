@@ -70,7 +70,7 @@ void add_node(CLI::App& root, const Options& options, Command& chosen) {
 void add_balance(CLI::App& root, const Options& options, Command& chosen) {
   auto* app = root.add_subcommand("balance", "Show automatic replica moves, or set the replication factor.");
   auto wanted = std::make_shared<BalanceOptions>();
-  auto* replicas = app->add_option("--replicas", wanted->replicas, "Set the replication factor of all topics")
+  auto* replicas = app->add_option("--replicas", wanted->replicas, "Set the cluster's replication factor")
                        ->check(CLI::IsMember({3, 5}));
   app->add_flag("--yes", wanted->confirmed, "Do not ask before reducing the number of replicas")
       ->needs(replicas);

@@ -75,7 +75,8 @@ void add_user_import(CLI::App& parent, const Options& options, Command& chosen) 
       "Also copy ACLs for Group: principals. You must add the members of these user groups yourself");
   app->footer(
       "\nKafka does not reveal passwords. Without --generate, a new user has none until you run\n"
-      "esctl user password. Existing users stay unchanged. Nothing changes in Kafka.");
+      "esctl user password. Existing users keep their passwords, but are locked if an escd source\n"
+      "has locked them. Nothing changes in the source.");
   app->callback(choose(chosen, user_import, options, from));
 }
 
