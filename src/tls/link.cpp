@@ -277,9 +277,8 @@ void Link::explain(Errc reason) {
     transport_.complain("the nodes have different cluster secrets", session_->failure().text, peer,
                         kOneSecret);
   } else if (!heard_ && reason != Errc::timeout) {
-    transport_.complain(
-        "the peer closed the connection before the TLS handshake", "", peer,
-        "upgrade that node to this release; set peer.tls = \"prefer\" until all nodes run it");
+    transport_.complain("the peer closed the connection before the TLS handshake", "", peer,
+                        "no action is needed if that node is shutting down; otherwise read its server log");
   }
 }
 
