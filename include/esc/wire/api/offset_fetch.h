@@ -1,6 +1,7 @@
 // OffsetFetch (key 9), versions 1-10.
 #pragma once
 
+#include "esc/wire/api/offset_commit.h"
 #include "esc/wire/api/shared.h"
 
 namespace esc::wire {
@@ -83,17 +84,7 @@ struct OffsetFetchResponse {
       field("error_code", self.error_code);
     }
   };
-  struct GroupTopic {
-    String name{};    // up to v9
-    Uuid topic_id{};  // from v10
-    Array<GroupPartition> partitions{};
-
-    static void describe(auto& field, auto& self) {
-      field("name", self.name, {.until = 9});
-      field("topic_id", self.topic_id, {.since = 10});
-      field("partitions", self.partitions);
-    }
-  };
+  using GroupTopic = OffsetCommitTopic<GroupPartition>;
   struct Group {
     String group_id{};
     Array<GroupTopic> topics{};
