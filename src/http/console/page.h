@@ -47,7 +47,7 @@ struct Page {
 
   // Reads the parameters `filter`, `offset` and `limit`.
   [[nodiscard]] static Page in(Fields& query) {
-    return {.filter = query.text("filter").value_or(""),
+    return {.filter = lower_case(query.text("filter").value_or("")),
             .offset = query.number("offset").value_or(0),
             .limit = std::min(query.number("limit", 1).value_or(kLimit), kLimitMax)};
   }
@@ -74,10 +74,10 @@ struct Page {
   // Returns true if the row with this zero-based index is on the page.
   [[nodiscard]] bool has(std::int64_t row) const { return row >= offset && row - offset < limit; }
   [[nodiscard]] bool fits(std::string_view name) const {
-    return filter.empty() || lower_case(name).contains(lower_case(filter));
+    return filter.empty() || lower_case(name).contains(filter);
   }
 
-  std::string filter{};
+  std::string filter{};  // in lower case
   std::int64_t offset = 0;
   std::int64_t limit = kLimit;
   std::int64_t found = 0;
