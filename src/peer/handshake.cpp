@@ -82,8 +82,7 @@ std::string_view cause(Rejection rejection) {
     case Rejection::none: return "none";
     case Rejection::version:
       return "one of the two nodes runs a release that is too old for the cluster's feature level, or they "
-             "run "
-             "different releases below feature level 4";
+             "run different releases below feature level 4";
     case Rejection::cluster: return "the nodes belong to different clusters";
     case Rejection::secret: return "the nodes have different cluster secrets";
     case Rejection::unknown_node: return "the connecting node is not a member of the cluster";
@@ -103,8 +102,7 @@ std::string_view fix(Rejection rejection) {
     case Rejection::none: return "nothing";
     case Rejection::version:
       return "start the newer release on the older node; below feature level 4, back up the data and upgrade "
-             "all "
-             "nodes together; a finalized upgrade cannot be rolled back";
+             "all nodes together; a finalized upgrade cannot be rolled back";
     case Rejection::cluster:
       return "set the same cluster.id on all nodes, or correct the peer addresses in cluster.nodes";
     case Rejection::secret:
