@@ -167,8 +167,8 @@ ConfigKey nodes_key() {
   ConfigKey key{.path = "cluster.nodes",
                 .kind = KeyKind::node_list,
                 .meaning =
-                    "All nodes, including this one. Use the same list on every node. Membership changes made "
-                    "with esctl node take precedence."};
+                    "All nodes, including this one. Use the same list on every node. The membership that "
+                    "the cluster stores takes precedence."};
   key.get_text = [](const Config& config) {
     std::string text;
     for (const ClusterNode& node : config.cluster.nodes) {
