@@ -5,13 +5,13 @@ After a change of the APIs: ESC_UPDATE_MANUAL=1 tests/e2e/run --filter api_table
 
 import os
 import re
-from pathlib import Path
 
 from harness.cases import Context, check_equal, test
+from harness.programs import ROOT
 from harness.protocol import RawClient
 from harness.schema import APIS
 
-PAGE = Path(__file__).resolve().parents[3] / "docs/reference/kafka-api.md"
+PAGE = ROOT / "docs/reference/kafka-api.md"
 HEADER = "| Key | API | Versions |\n|---|---|---|\n"
 
 
