@@ -73,7 +73,8 @@ modules = [
   'base',
   'ring', 'topo', 'obs', 'migration',
   'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json',
-  'flight', 'catalog',
+  'flight', 'settings',
+  'catalog',
   'io', 'sim', 'coord',
   'wal', 'store', 'peer', 'tls', 'client', 'txn', 'dpdk', 'host',
   'replica',
@@ -89,7 +90,7 @@ modules = [
 optimised_under_sanitizers = ['base', 'ring', 'raft', 'wire', 'logfmt', 'dedup', 'sim', 'coord', 'wal', 'store', 'peer',
                               'txn', 'replica', 'controller', 'broker', 'shard']
 # The modules with coverage counters. A fuzz target for a small part of another module compiles that part itself.
-fuzzed_modules = ['base', 'topo', 'migration', 'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json', 'catalog', 'coord', 'store', 'peer', 'tls', 'search', 'app']
+fuzzed_modules = ['base', 'topo', 'migration', 'raft', 'wire', 'logfmt', 'dedup', 'auth', 'pki', 'json', 'settings', 'catalog', 'coord', 'store', 'peer', 'tls', 'search', 'app']
 libraries = {}  # name -> declared dependency, with everything below it
 foreach module : modules
   module_sources = []

@@ -17,7 +17,8 @@ FLOORS = [
     ["base"],
     ["ring", "topo", "obs", "migration"],
     ["raft", "wire", "logfmt", "dedup", "auth", "pki", "json"],
-    ["flight", "catalog"],
+    ["flight", "settings"],
+    ["catalog"],
     ["io", "coord"],
     ["wal", "store", "peer", "tls", "sim", "client", "txn", "dpdk", "host"],
     ["replica"],
@@ -31,7 +32,7 @@ FLOORS = [
 ]
 FLOOR_OF = {module: floor for floor, modules in enumerate(FLOORS) for module in modules}
 PURE_FLOOR = 2
-PURE_MODULES = {"migration", "catalog", "coord", "txn"}  # pure as well, though they need something of floor 2
+PURE_MODULES = {"migration", "settings", "catalog", "coord", "txn"}  # pure as well, though they need something of floor 2
 # These run inside the simulator: the outside world reaches them through interfaces only.
 SIMULATED = {"raft", "wire", "logfmt", "dedup", "auth", "coord", "txn", "wal", "store", "peer", "tls", "replica", "controller",
              "broker"}
@@ -82,7 +83,8 @@ MODULE_BANS = {
 }
 # The only other modules that these may include, although more are in lower layers.
 MAY_INCLUDE = {
-    "catalog": {"migration", "base", "auth", "wire", "dedup"},
+    "settings": {"migration", "base", "wire", "dedup"},
+    "catalog": {"base", "auth", "wire", "settings"},
     "replica": {"base", "obs", "migration", "raft", "wire", "logfmt", "dedup", "flight", "io", "wal", "store", "peer", "txn"},
     "controller": {"base", "obs", "raft", "wire", "catalog", "io", "peer", "replica"},
 }

@@ -195,7 +195,7 @@ class PlantedViolations(unittest.TestCase):
         table = "".join(line for line in lines if line.removeprefix("| ")[0].isdigit())
         self.write(page, table)
         self.assertEqual(self.findings(), [])
-        for old, new, message in (("`replica`", "`store`", "layer 6 must list `replica`"), ("**`coord`**", "`coord`", "layer 4 must list"),
+        for old, new, message in (("`replica`", "`store`", "layer 7 must list `replica`"), ("**`coord`**", "`coord`", "layer 5 must list"),
                                   ("| 13 |", "| 99 |", "layer 13 must list"), ("| 13 |", "| 99 |", "has no layer 99")):
             self.write(page, table.replace(old, new))
             self.assert_found(str(page), message)

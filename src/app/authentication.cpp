@@ -45,7 +45,7 @@ std::vector<broker::PrincipalMapping> principal_mappings(const Config& config) {
 
 std::vector<std::string> open_addresses(const Config& config) {
   std::vector<std::string> open;
-  if (config.kafka.authorization == Authorization::on) return open;
+  if (config.dynamic.authorization == settings::AuthorizationMode::on) return open;
   const auto add = [&open](const HostPort& address) {
     if (!io::is_loopback(listening_host(address.host))) open.push_back(to_string(address));
   };

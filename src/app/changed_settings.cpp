@@ -5,9 +5,10 @@
 #include <fstream>
 
 #include "data_directory.h"
-#include "esc/catalog/setting_names.h"
+#include "esc/base/quantity.h"
 #include "esc/client/blocking_client.h"
 #include "esc/migration/setting_names.h"
+#include "esc/settings/key.h"
 #include "esc/wire/api/describe_configs.h"
 #include "own_address.h"
 
@@ -60,11 +61,14 @@ Result<std::vector<ChangedSetting>> ask_at(const std::string& address, const Con
     return fail(Errc::not_found, "a different node is listening on the configured address");
   std::vector<ChangedSetting> changed;
   for (const auto& setting : results[0].configs) {
-    const std::string_view key = catalog::file_key_of(setting.name);
-    if (setting.config_source > kChangedMax || key.empty() || !setting.value) continue;
-    changed.push_back({.key = std::string(key),
-                       .name = std::string(migration::standard_setting_name(setting.name)),
-                       .value = catalog::file_value_of(setting.name, *setting.value)});
+    const settings::Definition* const key =
+        settings::find_node_key(migration::stored_setting_name(setting.name));
+    if (setting.config_source > kChangedMax || key == nullptr || key->file_key.empty() || !setting.value)
+      continue;
+    // A fraction of milliseconds becomes the file's microseconds.
+    std::string value(*setting.value);
+    if (key->type.kind == settings::Kind::real) value = std::to_string(parse_milliseconds(value).value_or(0));
+    changed.push_back({.key = std::string(key->file_key), .name = std::string(key->name), .value = value});
   }
   return changed;
 }

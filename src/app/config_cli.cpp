@@ -1,8 +1,10 @@
 // Parses escd's command line. No other file of escd includes CLI11, which is slow to compile.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
 
+#include "config_key.h"
 #include "esc/app/build_info.h"
 #include "esc/app/config.h"
 #include "esc/host/setting.h"
@@ -24,7 +26,7 @@ Exit status: 0 success, 1 failure, 2 usage or configuration error.
 Precedence: defaults < profile < file < ESCD_* environment variables < command line.
 See escd(8) and escd.toml(5).)";
 
-// An option that is short for one configuration key.
+// An option that is short for one configuration key. The key supplies {default} and {choices} in `help`.
 struct Shorthand {
   const char* option;
   const char* key;
@@ -35,19 +37,24 @@ struct Shorthand {
 constexpr Shorthand kShorthands[] = {
     {"--data", "data_dir", "DIR", "Data directory of this node"},
     {"--wal", "wal_dir", "DIR", "Directory of the write-ahead logs (WAL) [the data directory]"},
-    {"--kafka", "kafka.listen", "HOST:PORT",
-     "Kafka listen address [127.0.0.1:9092]; port 0 selects a free port"},
+    {"--kafka", "kafka.listen", "HOST:PORT", "Kafka listen address [{default}]; port 0 selects a free port"},
     {"--advertise", "kafka.advertise", "HOST:PORT", "Kafka address to advertise to clients"},
     {"--admin", "admin.listen", "HOST:PORT",
-     "HTTP address for the console, REST API and metrics [127.0.0.1:9644]"},
-    {"--node-id", "node.id", "N", "Id of this node in its cluster [1]"},
-    {"--cores", "tuning.cores", "N", "Number of data cores [0: automatic]"},
+     "HTTP address for the console, REST API and metrics [{default}]"},
+    {"--node-id", "node.id", "N", "Id of this node in its cluster [{default}]"},
+    {"--cores", "tuning.cores", "N", "Number of data cores [{default}: automatic]"},
     {"--raft-groups", "raft_groups", "N", "Initial number of Raft groups [chosen from the data cores]"},
-    {"--pin", "tuning.pin", "MODE", "Pin data cores to CPUs: off, prefer, require"},
-    {"--idle", "tuning.idle", "STRATEGY", "Idle strategy of the data cores: park, adaptive, spin"},
-    {"--log-level", "log.level", "LEVEL", "Server log level: error, warn, info, debug"},
-    {"--log-format", "log.format", "FORMAT", "Server log format: text, json"},
+    {"--pin", "tuning.pin", "MODE", "Pin data cores to CPUs: {choices}"},
+    {"--idle", "tuning.idle", "STRATEGY", "Idle strategy of the data cores: {choices}"},
+    {"--log-level", "log.level", "LEVEL", "Server log level: {choices}"},
+    {"--log-format", "log.format", "FORMAT", "Server log format: {choices}"},
 };
+
+std::string help_of(const Shorthand& shorthand) {
+  const ConfigKey& key = *find_config_key(shorthand.key);
+  return fmt::format(fmt::runtime(shorthand.help), fmt::arg("default", unquoted_value(Config(), key)),
+                     fmt::arg("choices", fmt::format("{}", fmt::join(key.type.choices, ", "))));
+}
 
 struct Parsed {
   bool print_plan = false;
@@ -119,7 +126,7 @@ void declare(CLI::App& app, Parsed& parsed) {
   app.footer(kFooter);
   for (std::size_t i = 0; i < std::size(kShorthands); ++i) {
     const Shorthand& shorthand = kShorthands[i];
-    app.add_option(shorthand.option, parsed.values[i], shorthand.help)->type_name(shorthand.placeholder);
+    app.add_option(shorthand.option, parsed.values[i], help_of(shorthand))->type_name(shorthand.placeholder);
   }
   app.add_option("-c,--config", parsed.config_file, "Configuration file (TOML)")->type_name("FILE");
   app.add_option("--profile", parsed.profile, "Tuning profile: laptop, ci, throughput, latency, or a file")

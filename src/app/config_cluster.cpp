@@ -228,7 +228,7 @@ std::vector<std::string> config_warnings(const Config& config) {
                        warnings);
   warn_of_hidden_bytes("cluster.previous_secret_file", cluster.previous_secret, warnings);
   const std::size_t nodes = cluster.nodes.size();
-  const std::size_t factor = config.topics.default_replication_factor;
+  const std::size_t factor = config.dynamic.replication_factor;
   if (nodes == 1) {
     warnings.push_back("cluster.nodes lists one node: the cluster cannot tolerate a node failure");
   } else if (nodes % 2 == 0 && nodes < catalog::kReplicasMax && (factor == 0 || nodes < factor)) {

@@ -30,7 +30,7 @@ std::string variable_name(std::string_view key) {
 
 void add_environment(ConfigSources& sources, const char* const* environment) {
   std::vector<std::string> names;
-  for (const ConfigKey& key : config_keys()) names.push_back(variable_name(key.path));
+  for (const ConfigKey& key : config_keys()) names.push_back(variable_name(key.name));
   std::vector<Override> settings;
   for (; *environment != nullptr; ++environment) {
     const std::string_view entry = *environment;
@@ -40,7 +40,7 @@ void add_environment(ConfigSources& sources, const char* const* environment) {
     const std::string value(entry.substr(equals + 1));
     if (const auto known = std::ranges::find(names, name); known != names.end()) {
       const ConfigKey& key = config_keys()[static_cast<std::size_t>(known - names.begin())];
-      settings.push_back({.key = std::string(key.path), .value = value, .origin = name});
+      settings.push_back({.key = std::string(key.name), .value = value, .origin = name});
     } else if (name == kConfigFileVariable) {
       if (!sources.config_file && !value.empty()) sources.config_file = value;
     } else if (!is_service_link(name, value)) {

@@ -1,54 +1,32 @@
-// The table of configuration keys, with the name, type, range and description of each. The parser, the error
-// messages, `--print-config` and the manual page all use this table.
+// The keys of the configuration file, and the syntax of their values. The parser, the error messages,
+// `--print-config` and the manual page all use these keys.
 #pragma once
 
-#include <cstdint>
+#include <cstddef>
 #include <span>
 #include <string>
 #include <string_view>
 
 #include "config_value.h"
 #include "esc/app/config.h"
+#include "esc/settings/key.h"
 
 namespace esc::app {
 
-enum class KeyKind : std::uint8_t {
-  boolean,
-  count,
-  size,
-  duration,
-  text,
-  choice,
-  address,
-  cpu_list,
-  node_list,
-  listener_list,
-  issuer_list
-};
+using settings::Kind;
+// The name of a key is its path, such as "tuning.wal.segment_bytes".
+using ConfigKey = settings::Key<Config>;
 
-// One row of the table. The accessors are plain function pointers, so that the table is constant data.
-struct ConfigKey {
-  std::string_view path;  // the standard name, such as "tuning.wal.segment_bytes"
-  KeyKind kind = KeyKind::text;
-  std::int64_t low = 0;  // `low` and `high` are the inclusive range of a number, in the key's unit
-  std::int64_t high = 0;
-  std::int64_t unit_ns = 0;       // the unit of a duration
-  bool may_be_unlimited = false;  // the key accepts -1 or "unlimited"
-  bool secret = false;            // the value is never printed
-  std::span<const std::string_view> choices{};
-  std::string_view meaning;
-  // Numbers, booleans (0 or 1) and choices (as an index) use the number accessors. All other kinds use the
-  // text accessors.
-  std::int64_t (*get_number)(const Config&) = nullptr;
-  void (*set_number)(Config&, std::int64_t) = nullptr;
-  std::string (*get_text)(const Config&) = nullptr;
-  Status (*set_text)(Config&, std::string_view) = nullptr;
-};
+inline constexpr std::size_t kTextBytesMax = 4096;
 
+// Returns the keys in the order of the file.
 [[nodiscard]] std::span<const ConfigKey> config_keys();
 
 // Returns the key that has this standard name or old name, or null.
 [[nodiscard]] const ConfigKey* find_config_key(std::string_view path);
+
+// Returns the key's description for a reader of the file.
+[[nodiscard]] std::string help_in_file(const ConfigKey& key);
 
 // Describes the accepted values, for example "an integer from 1 to 64".
 [[nodiscard]] std::string accepted_values(const ConfigKey& key);
@@ -59,6 +37,9 @@ struct ConfigKey {
 
 // Returns the current value as TOML.
 [[nodiscard]] std::string print_key(const Config& config, const ConfigKey& key);
+
+// The same without the quotes around a string, for display.
+[[nodiscard]] std::string unquoted_value(const Config& config, const ConfigKey& key);
 
 // Returns `printed`, or a placeholder if the key is secret.
 [[nodiscard]] std::string_view shown(const ConfigKey& key, std::string_view printed);

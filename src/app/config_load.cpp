@@ -62,11 +62,11 @@ Status apply_profile(Config& config, const std::string& name) {
   const Config before = config;
   if (auto status = apply_config_text(config, text, origin); !status) return status;
   for (const ConfigKey& key : config_keys()) {
-    const bool tunes = key.path.starts_with("tuning.") || key.path == "raft_groups";
+    const bool tunes = key.name.starts_with("tuning.") || key.name == "raft_groups";
     if (!tunes && print_key(before, key) != print_key(config, key)) {
       return fail(Errc::invalid_argument,
                   fmt::format("{}: {} cannot be set by a profile; put it into the configuration file", origin,
-                              key.path));
+                              key.name));
     }
   }
   return {};
@@ -88,7 +88,7 @@ Status apply_override(Config& config, const Override& setting) {
   }
   RawValue value{.type = RawValue::Type::text, .text = setting.value, .printed = toml_quoted(setting.value)};
   if (auto status = set_key(config, *key, value); !status) {
-    return fail(Errc::invalid_argument, fmt::format("{} ({}) = {}: {}", setting.origin, key->path,
+    return fail(Errc::invalid_argument, fmt::format("{} ({}) = {}: {}", setting.origin, key->name,
                                                     shown(*key, value.printed), status.error().message));
   }
   return {};
@@ -178,16 +178,16 @@ std::string format_config(const Config& config, const std::vector<ChangedSetting
   std::string text;
   std::string section;
   for (const ConfigKey& key : config_keys()) {
-    const std::size_t dot = key.path.rfind('.');
+    const std::size_t dot = key.name.rfind('.');
     const std::string_view parent =
-        dot == std::string_view::npos ? std::string_view{} : key.path.substr(0, dot);
+        dot == std::string_view::npos ? std::string_view{} : key.name.substr(0, dot);
     if (parent != section) {
       section = parent;
       text += fmt::format("\n[{}]\n", section);
     }
-    const std::string_view name = key.path.substr(parent.empty() ? 0 : dot + 1);
-    text += fmt::format("# {}\n# Accepts {}.\n", key.meaning, accepted_values(key));
-    const auto setting = std::ranges::find(changed, key.path, &ChangedSetting::key);
+    const std::string_view name = key.name.substr(parent.empty() ? 0 : dot + 1);
+    text += fmt::format("# {}\n# Accepts {}.\n", help_in_file(key), accepted_values(key));
+    const auto setting = std::ranges::find(changed, key.name, &ChangedSetting::key);
     if (setting != changed.end())
       text += fmt::format(
           "# Overridden by a dynamic setting (see esctl config show {}); the static value is {}.\n",

@@ -4,9 +4,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <set>
 
+#include "config_table.h"
 #include "esc/base/saved_text.h"
 #include "esc/base/text.h"
 #include "esc/ops/https_get.h"
@@ -20,62 +20,51 @@ constexpr std::string_view kOauthSection = "oauth.";
 constexpr std::size_t kIssuersMax = 32;
 constexpr std::size_t kIssuerNameBytesMax = 40;
 
-template <std::string IssuerConfig::* kField>
-constexpr ConfigKey issuer_key(std::string_view path, std::string_view meaning) {
-  ConfigKey key{.path = path, .kind = KeyKind::text, .high = 4096, .meaning = meaning};
-  key.get_text = [](const Config& config) { return config.oauth.*kField; };
-  key.set_text = [](Config& config, std::string_view value) -> Status {
-    config.oauth.*kField = value;
-    return {};
-  };
-  return key;
-}
-
 // An entry of oauth.issuers has the same keys as the section. It is read and printed through a Config whose
 // section holds that entry.
-constexpr std::array kIssuerKeys = {
-    issuer_key<&IssuerConfig::issuer>(
-        "oauth.issuer",
-        "Issuer whose tokens authenticate clients, exactly as their iss claim names it. Listeners and HTTP "
-        "accept tokens only with TLS or on loopback."),
-    issuer_key<&IssuerConfig::audience>("oauth.audience",
-                                        "Value that the aud claim of an access token must contain. If empty, "
-                                        "the issuer serves only single sign-on."),
-    issuer_key<&IssuerConfig::jwks_file>("oauth.jwks_file",
-                                         "File with the issuer's public keys (JWKS). The node reads it every "
-                                         "hour, and when a token has an unknown key."),
-    issuer_key<&IssuerConfig::jwks_url>("oauth.jwks_url",
-                                        "HTTPS URL of these keys, instead of the file. If both are empty, "
-                                        "the node finds the URL by OpenID Connect discovery."),
-    issuer_key<&IssuerConfig::claim>("oauth.claim",
-                                     "Claim that contains the name of the user. Dots select a nested claim."),
-    issuer_key<&IssuerConfig::groups_claim>(
-        "oauth.groups_claim",
-        "Claim that lists the groups of the user, such as groups or realm_access.roles. ACLs name them as "
-        "Group:NAME. Without it, tokens give no groups."),
-    issuer_key<&IssuerConfig::prefix>("oauth.prefix",
-                                      "Text that the node puts before the names of this issuer's users and "
-                                      "groups, so that they differ from those of other issuers."),
-    issuer_key<&IssuerConfig::ca_file>("oauth.ca_file",
-                                       "File with the CAs of the issuer's TLS certificate: PEM, DER or "
-                                       "PKCS#7. If empty, the node uses the system's CAs."),
-    issuer_key<&IssuerConfig::proxy>("oauth.proxy",
-                                     "Forward proxy for requests to the issuer: http://HOST:PORT. The node "
-                                     "ignores the proxy variables of its environment."),
-    issuer_key<&IssuerConfig::proxy_credentials_file>(
-        "oauth.proxy_credentials_file", "File whose first line is USER:PASSWORD for that proxy."),
-    issuer_key<&IssuerConfig::client_id>(
-        "oauth.client_id", "Client id of the console at the issuer. This key enables single sign-on."),
-    issuer_key<&IssuerConfig::client_secret_file>(
-        "oauth.client_secret_file",
-        "File whose first line is the console's client secret. If empty, the console is a public client."),
-    issuer_key<&IssuerConfig::scopes>(
-        "oauth.scopes",
-        "Scopes that single sign-on requests, separated by spaces. They must include openid."),
-    issuer_key<&IssuerConfig::name>("oauth.name",
-                                    "Name of the issuer on the console's login button. The redirect URI is "
-                                    "the console's address followed by /login/ and this name in lower case."),
-};
+std::span<const ConfigKey> entry_keys() {
+  static const ConfigKeys keys = {
+      ConfigKey(ESC_KEY(oauth.issuer), kText,
+                "Issuer whose tokens authenticate clients, exactly as their iss claim names it. Listeners "
+                "and HTTP accept tokens only with TLS or on loopback."),
+      ConfigKey(ESC_KEY(oauth.audience), kText,
+                "Value that the aud claim of an access token must contain. If empty, the issuer serves only "
+                "single sign-on."),
+      ConfigKey(ESC_KEY(oauth.jwks_file), kText,
+                "File with the issuer's public keys (JWKS). The node reads it every hour, and when a token "
+                "has an unknown key."),
+      ConfigKey(ESC_KEY(oauth.jwks_url), kText,
+                "HTTPS URL of these keys, instead of the file. If both are empty, the node finds the URL by "
+                "OpenID Connect discovery."),
+      ConfigKey(ESC_KEY(oauth.claim), kText,
+                "Claim that contains the name of the user. Dots select a nested claim."),
+      ConfigKey(ESC_KEY(oauth.groups_claim), kText,
+                "Claim that lists the groups of the user, such as groups or realm_access.roles. ACLs name "
+                "them as Group:NAME. Without it, tokens give no groups."),
+      ConfigKey(ESC_KEY(oauth.prefix), kText,
+                "Text that the node puts before the names of this issuer's users and groups, so that they "
+                "differ from those of other issuers."),
+      ConfigKey(ESC_KEY(oauth.ca_file), kText,
+                "File with the CAs of the issuer's TLS certificate: PEM, DER or PKCS#7. If empty, the node "
+                "uses the system's CAs."),
+      ConfigKey(ESC_KEY(oauth.proxy), kText,
+                "Forward proxy for requests to the issuer: http://HOST:PORT. The node ignores the proxy "
+                "variables of its environment."),
+      ConfigKey(ESC_KEY(oauth.proxy_credentials_file), kText,
+                "File whose first line is USER:PASSWORD for that proxy."),
+      ConfigKey(ESC_KEY(oauth.client_id), kText,
+                "Client id of the console at the issuer. This key enables single sign-on."),
+      ConfigKey(
+          ESC_KEY(oauth.client_secret_file), kText,
+          "File whose first line is the console's client secret. If empty, the console is a public client."),
+      ConfigKey(ESC_KEY(oauth.scopes), kText,
+                "Scopes that single sign-on requests, separated by spaces. They must include openid."),
+      ConfigKey(ESC_KEY(oauth.name), kText,
+                "Name of the issuer on the console's login button. The redirect URI is the console's address "
+                "followed by /login/ and this name in lower case."),
+  };
+  return keys;
+}
 
 Config config_with(const IssuerConfig& issuer) {
   Config config;
@@ -89,14 +78,18 @@ std::string print_issuers(const Config& config) {
   for (const IssuerConfig& issuer : config.oauth.issuers) {
     const Config entry = config_with(issuer);
     std::vector<std::string> settings;
-    for (const ConfigKey& key : kIssuerKeys) {
-      if (key.get_text(entry) == key.get_text(defaults)) continue;
+    for (const ConfigKey& key : entry_keys()) {
+      if (key.field.text(entry) == key.field.text(defaults)) continue;
       settings.push_back(
-          fmt::format("{} = {}", key.path.substr(kOauthSection.size()), print_key(entry, key)));
+          fmt::format("{} = {}", key.name.substr(kOauthSection.size()), print_key(entry, key)));
     }
     entries.push_back(fmt::format("{{ {} }}", fmt::join(settings, ", ")));
   }
   return fmt::format("[{}]", fmt::join(entries, ", "));
+}
+
+Status set_issuers(Config& config, std::string_view value) {
+  return parse_issuers(value).transform([&](const auto& issuers) { config.oauth.issuers = issuers; });
 }
 
 bool is_issuer_name(const std::string& name) {
@@ -153,27 +146,19 @@ std::vector<oauth::IssuerConfig> OauthConfig::all() const {
   return configs;
 }
 
-void add_issuer_keys(std::vector<ConfigKey>& keys) {
-  keys.insert(keys.end(), kIssuerKeys.begin(), kIssuerKeys.end());
-  ConfigKey list{.path = "oauth.issuers",
-                 .kind = KeyKind::issuer_list,
-                 .meaning =
-                     "More issuers, up to 32 in all. Each entry needs a name, takes the keys above, and "
-                     "inherits none of their values."};
-  list.get_text = &print_issuers;
-  list.set_text = [](Config& config, std::string_view value) -> Status {
-    auto issuers = parse_issuers(value);
-    if (!issuers) return std::unexpected(issuers.error());
-    config.oauth.issuers = std::move(*issuers);
-    return {};
-  };
-  keys.push_back(list);
+ConfigKeys issuer_keys() {
+  ConfigKeys keys(entry_keys().begin(), entry_keys().end());
+  keys.push_back(ConfigKey("oauth.issuers", {.text = print_issuers, .set_text = set_issuers},
+                           {.kind = Kind::issuer_list},
+                           "More issuers, up to 32 in all. Each entry needs a name, takes the keys above, "
+                           "and inherits none of their values."));
+  return keys;
 }
 
 Status set_issuer_key(IssuerConfig& issuer, std::string_view name, const RawValue& value) {
   const std::string path = fmt::format("{}{}", kOauthSection, name);
-  const auto* const key = std::ranges::find(kIssuerKeys, path, &ConfigKey::path);
-  if (key == kIssuerKeys.end())
+  const auto key = std::ranges::find(entry_keys(), path, &ConfigKey::name);
+  if (key == entry_keys().end())
     return fail(Errc::invalid_argument, "unknown key; escd.toml(5) lists the keys of an issuer");
   Config entry = config_with(issuer);
   Status status = set_key(entry, *key, value);

@@ -10,8 +10,6 @@
 
 namespace esc::app {
 
-void add_issuer_keys(std::vector<ConfigKey>& keys);
-
 // Sets one key of an entry of oauth.issuers.
 [[nodiscard]] Status set_issuer_key(oauth::IssuerConfig& issuer, std::string_view name,
                                     const RawValue& value);

@@ -153,7 +153,7 @@ Result<std::vector<T>> read_entries(const toml::array& entries, Result<T> (*read
 // Returns true if `path` names a section.
 bool is_section(std::string_view path) {
   return std::ranges::any_of(config_keys(), [&](const ConfigKey& key) {
-    return key.path.size() > path.size() && key.path.starts_with(path) && key.path[path.size()] == '.';
+    return key.name.size() > path.size() && key.name.starts_with(path) && key.name[path.size()] == '.';
   });
 }
 
@@ -222,17 +222,17 @@ class Reader {
       problem(node, fmt::format("{}: {}", path, unknown_key_message(path)));
       return;
     }
-    if (key->kind == KeyKind::issuer_list && node.is_array()) {
+    if (key->type.kind == Kind::issuer_list && node.is_array()) {
       auto issuers = read_entries(*node.as_array(), read_issuer);
       if (!issuers) return problem(node, fmt::format("{}: {}", path, issuers.error().message));
       config_.oauth.issuers = std::move(*issuers);
       return;
     }
     RawValue value = raw_value(node);
-    const bool is_list = key->kind == KeyKind::node_list || key->kind == KeyKind::listener_list;
+    const bool is_list = key->type.kind == Kind::node_list || key->type.kind == Kind::listener_list;
     if (const auto* entries = node.as_array(); entries != nullptr && is_list) {
       const auto lines =
-          read_entries(*entries, key->kind == KeyKind::node_list ? node_in_one_line : listener_in_one_line);
+          read_entries(*entries, key->type.kind == Kind::node_list ? node_in_one_line : listener_in_one_line);
       if (!lines)
         return problem(
             node, fmt::format("{}: {}; accepted: {}", path, lines.error().message, accepted_values(*key)));
@@ -249,8 +249,8 @@ class Reader {
     }
     // The text may set a renamed key under both of its names.
     const std::string now = print_key(config_, *key);
-    if (values_.try_emplace(key->path, now).first->second != now)
-      problem(node, two_values_message(key->path));
+    if (values_.try_emplace(key->name, now).first->second != now)
+      problem(node, two_values_message(key->name));
   }
 
   void problem(const toml::node& node, std::string_view what) {

@@ -12,7 +12,6 @@
 #include "esc/app/config.h"
 #include "esc/auth/user_group.h"
 #include "esc/base/bytes.h"
-#include "esc/catalog/replication_factor.h"
 #include "esc/io/own_addresses.h"
 #include "own_address.h"
 
@@ -117,25 +116,26 @@ void check_log(const TuningConfig& tuning, Problems& problems) {
 
 void check_messages(const Config& config, Problems& problems) {
   const TuningConfig& tuning = config.tuning;
-  const std::uint64_t message = config.topics.max_message_bytes;
-  if (message > config.topics.segment_bytes) {
+  const auto message = static_cast<std::uint64_t>(config.dynamic.topic_defaults.max_message_bytes);
+  const auto segment = static_cast<std::uint64_t>(config.dynamic.topic_defaults.segment_bytes);
+  if (message > segment) {
     problems.push_back(fmt::format("topics.max_message_bytes = {}: must fit in topics.segment_bytes {}",
-                                   size(message), size(config.topics.segment_bytes)));
+                                   size(message), size(segment)));
   }
   if (tuning.limits.connection_bytes_max < tuning.limits.request_bytes_max) {
     problems.push_back(
         fmt::format("tuning.limits.connection_bytes_max = {}: one request (request_bytes_max {}) must fit",
                     size(tuning.limits.connection_bytes_max), size(tuning.limits.request_bytes_max)));
   }
-  if (const std::uint32_t factor = config.topics.default_replication_factor;
-      factor != 0 && !catalog::is_replication_factor(factor)) {
+  if (const std::uint32_t factor = config.dynamic.replication_factor;
+      factor != 0 && !settings::is_replication_factor(factor)) {
     problems.push_back(fmt::format(
         "topics.default_replication_factor = {}: must be 3 or 5, or 0 for a replica on every node", factor));
   }
-  if (config.topics.default_partitions > tuning.limits.partitions_max) {
+  if (std::cmp_greater(config.dynamic.default_partitions, config.dynamic.partitions_max)) {
     problems.push_back(
         fmt::format("topics.default_partitions = {}: must not exceed tuning.limits.partitions_max {}",
-                    config.topics.default_partitions, tuning.limits.partitions_max));
+                    config.dynamic.default_partitions, config.dynamic.partitions_max));
   }
 }
 
@@ -157,8 +157,8 @@ void check_raft(const RaftTuning& raft, Problems& problems) {
   }
 }
 
-void check_consumer_groups(const ConsumerGroupTuning& groups, Problems& problems) {
-  constexpr std::uint32_t kHeartbeatsPerSession = 3;
+void check_consumer_groups(const ConsumerTimes& groups, Problems& problems) {
+  constexpr std::int32_t kHeartbeatsPerSession = 3;
   if (groups.session_timeout_ms < kHeartbeatsPerSession * groups.heartbeat_interval_ms) {
     problems.push_back(fmt::format(
         "tuning.consumer_groups.session_timeout_ms = {}: must be at least {} x heartbeat_interval_ms {} = "
@@ -218,7 +218,7 @@ Status validate(const Config& config) {
   check_messages(config, problems);
   check_datagram_path(config.tuning.net, problems);
   check_raft(config.tuning.raft, problems);
-  check_consumer_groups(config.tuning.consumer_groups, problems);
+  check_consumer_groups(config.group_defaults.times, problems);
   if (problems.empty()) return {};
   return fail(Errc::invalid_argument, fmt::format("{}", fmt::join(problems, "\n")));
 }

@@ -25,12 +25,6 @@ namespace {
 // The kernel's maximum busy-poll time. No wait is longer, so a spinning core never goes from polling to
 // sleep.
 constexpr Nanos kCardPolling = 10 * kMillisecond;
-// the highest max.message.bytes of a topic
-constexpr std::int64_t kMessageBytesLimit = 32 * std::int64_t{kMiB};
-
-obs::LogLevel to_level(LogLevel level) {
-  return static_cast<obs::LogLevel>(3 - static_cast<int>(level));
-}
 
 shard::Idle to_idle(topo::IdleStrategy strategy) {
   switch (strategy) {
@@ -41,23 +35,14 @@ shard::Idle to_idle(topo::IdleStrategy strategy) {
   ESC_UNREACHABLE("idle strategy");
 }
 
-catalog::AuthorizationMode to_authorization_mode(Authorization authorization) {
-  switch (authorization) {
-    case Authorization::off: return catalog::AuthorizationMode::off;
-    case Authorization::observe: return catalog::AuthorizationMode::observe;
-    case Authorization::on: return catalog::AuthorizationMode::on;
-  }
-  ESC_UNREACHABLE("authorization mode");
-}
-
-coord::Options coordinator_options(const TuningConfig& tuning) {
+coord::Options coordinator_options(const Config& config) {
+  const TuningConfig& tuning = config.tuning;
   const ConsumerGroupTuning& groups = tuning.consumer_groups;
   coord::Options options;
   options.initial_rebalance_delay = Nanos{groups.initial_rebalance_delay_ms} * kMillisecond;
   options.session_timeout_ms_min = static_cast<std::int32_t>(groups.session_timeout_min_ms);
   options.session_timeout_ms_max = static_cast<std::int32_t>(groups.session_timeout_max_ms);
-  options.consumer_times.heartbeat_interval_ms = static_cast<std::int32_t>(groups.heartbeat_interval_ms);
-  options.consumer_times.session_timeout_ms = static_cast<std::int32_t>(groups.session_timeout_ms);
+  options.consumer_times = config.group_defaults.times;
   options.group_members_max = groups.members_max;
   options.groups_max = groups.groups_max;
   options.state_bytes_max = groups.state_bytes_max;
@@ -79,28 +64,12 @@ std::vector<std::string> administrator_groups(const Config& config) {
   return auth::parse_group_principals(config.kafka.administrators).value_or(std::vector<std::string>());
 }
 
-// Returns the value for display, without TOML quotes.
-std::string shown_value(const Config& config, const ConfigKey& key) {
-  std::string value = print_key(config, key);
-  const bool quoted = value.size() >= 2 && value.front() == '"' && value.back() == '"';
-  return quoted ? value.substr(1, value.size() - 2) : value;
-}
-
-std::vector<catalog::FileSetting> file_settings(const Config& config) {
-  std::vector<catalog::FileSetting> settings;
+std::vector<settings::FileSetting> file_settings(const Config& config) {
+  std::vector<settings::FileSetting> all;
   const Config built_in;
-  for (const ConfigKey& key : config_keys()) {
-    const catalog::ConfigType type = key.kind == KeyKind::boolean ? catalog::ConfigType::boolean
-                                     : key.kind == KeyKind::count ? catalog::ConfigType::int64
-                                                                  : catalog::ConfigType::string;
-    settings.push_back({.key = key.path,
-                        .value = shown_value(config, key),
-                        .unless_set = shown_value(built_in, key),
-                        .type = type,
-                        .secret = key.secret,
-                        .meaning = key.meaning});
-  }
-  return settings;
+  for (const ConfigKey& key : config_keys())
+    all.push_back({&key, unquoted_value(config, key), unquoted_value(built_in, key)});
+  return all;
 }
 
 replica::RaftGroupOptions group_options(const Config& config, const NodeIdentity& identity) {
@@ -111,7 +80,7 @@ replica::RaftGroupOptions group_options(const Config& config, const NodeIdentity
   // large for one Raft group needs a replication factor, and bootstraps on its first nodes.
   const std::vector<ClusterNode>& nodes = config.cluster.nodes;
   if (!config.cluster.join && !identity.has_replaced_disk &&
-      (nodes.size() <= raft::kVotersMax || config.topics.default_replication_factor != 0)) {
+      (nodes.size() <= raft::kVotersMax || config.dynamic.replication_factor != 0)) {
     for (std::size_t i = 0; i < std::min(nodes.size(), raft::kVotersMax); ++i)
       group.members.voters.push_back(nodes[i].id);
   }
@@ -155,6 +124,7 @@ broker::AdditionalListener more_listener(const ListenerConfig& config, NodeId ow
 broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& identity) {
   const TuningConfig& tuning = config.tuning;
   broker::BrokerOptions broker;
+  static_cast<settings::NodeSettings&>(broker) = config.dynamic;
   broker.node = config.node.id;
   broker.rack = utf8(config.node.rack);
   broker.cluster_id = identity.cluster_id;
@@ -172,19 +142,10 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   for (const ListenerConfig& listener : config.kafka.listeners)
     broker.more_listeners.push_back(more_listener(listener, config.node.id));
   broker.listener_rules = listener_rules(config);
-  broker.authorization = to_authorization_mode(config.kafka.authorization);
   broker.administrator_groups = administrator_groups(config);
   broker.audit = config.audit.log || config.audit.topic;
   broker.audit_topic = config.audit.topic;
   broker.principal_mappings = principal_mappings(config);
-  broker.auto_create_topics = config.topics.auto_create;
-  broker.default_partitions = static_cast<std::int32_t>(config.topics.default_partitions);
-  broker.replication_factor = static_cast<std::uint8_t>(config.topics.default_replication_factor);
-  broker.topic_defaults = {config.topics.retention_ms, config.topics.retention_bytes,
-                           static_cast<std::int64_t>(config.topics.segment_bytes),
-                           static_cast<std::int64_t>(config.topics.max_message_bytes)};
-  broker.topic_defaults.message_bytes_limit =
-      std::max(kMessageBytesLimit, broker.topic_defaults.max_message_bytes);
   broker.groups = identity.groups;
   broker.later_groups = identity.later_groups;
   broker.automatic_group_count = config.groups == 0 && !identity.began_alone;
@@ -193,18 +154,12 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   broker.connection_bytes_max = tuning.limits.connection_bytes_max;
   broker.leader_timeout =
       std::max(broker.leader_timeout, 2 * Nanos{tuning.raft.election_max_ms} * kMillisecond);
-  broker.latency_budget = config.node.latency_budget_us * kMicrosecond;
-  broker.connection_idle = tuning.limits.connection_idle_ms * kMillisecond;
   broker.fetch_session_bytes = tuning.limits.fetch_session_bytes;
-  broker.copy_bytes_per_second = tuning.copy.bytes_per_second;
-  broker.topics_max = tuning.limits.topics_max;
-  broker.partitions_max = tuning.limits.partitions_max;
   broker.request_pool_bytes = tuning.memory.request_bytes;
   broker.response_pool_bytes = tuning.memory.fetch_bytes;
   broker.receive_buffers = tuning.memory.receive_buffer_count;
-  broker.groups_options = coordinator_options(tuning);
+  broker.groups_options = coordinator_options(config);
   broker.transactions = transaction_options(tuning.transactions);
-  broker.log_level = to_level(config.log.level);
   broker.file_settings = file_settings(config);
   return broker;
 }
@@ -219,7 +174,7 @@ HostPort advertised_address(const Config& config) {
 }
 
 obs::LoggerOptions logger_options(const Config& config, int fd, obs::RecentLog& recent) {
-  return {.level = to_level(config.log.level),
+  return {.level = config.dynamic.log_level,
           .format = config.log.format == LogFormat::json ? obs::LogFormat::json : obs::LogFormat::text,
           .fd = fd,
           .recent = &recent};
@@ -305,7 +260,6 @@ http::SiteOptions site_options(const Config& config, const NodeIdentity& identit
   options.kafka_tls = config.kafka.tls;
   options.advertised_address = to_string(advertised_address(config));
   options.administrator_groups = administrator_groups(config);
-  options.topic_keys = catalog::topic_key_help();
   options.sso_session_ms = config.oauth.session_ms;
   return options;
 }

@@ -301,9 +301,9 @@ Status NodeParts::open() {
   const NodeIdentity& identity = directory.emplace(std::move(*opened)).identity();
   if (directory->is_new()) report_new_data(identity);
   record_disk(config, identity.cluster_id);
-  control.authorization_enforced.store(
-      config.kafka.authorization == Authorization::on || directory->authorization_was_enforced(),
-      std::memory_order_relaxed);
+  control.authorization_enforced.store(config.dynamic.authorization == settings::AuthorizationMode::on ||
+                                           directory->authorization_was_enforced(),
+                                       std::memory_order_relaxed);
   log_warnings();
   report_open_addresses(identity);
   if (Status status = read_certificates(identity); !status) return status;

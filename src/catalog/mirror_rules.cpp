@@ -6,7 +6,10 @@
 #include "esc/base/host_port.h"
 #include "esc/base/text.h"
 #include "esc/catalog/replication_factor.h"
-#include "esc/catalog/topic_keys.h"
+#include "esc/catalog/topic_name.h"
+#include "esc/settings/change.h"
+#include "esc/settings/resolve.h"
+#include "esc/settings/value.h"
 
 namespace esc::catalog {
 namespace {
@@ -35,7 +38,7 @@ bool is_host_and_port(std::string_view address) {
 const char* definition_problem(const Mirror& mirror) {
   if (!is_plain_name(mirror.name) || (!mirror.credentials.empty() && !is_plain_name(mirror.credentials)))
     return "the names of a mirror and of its credentials have 1 to 64 letters, digits, '.', '_' and '-'";
-  if (!std::ranges::all_of(words_of(mirror.source), is_host_and_port))
+  if (!std::ranges::all_of(settings::words_of(mirror.source), is_host_and_port))
     return "the source must be HOST:PORT, or several of these with commas between them";
   if (mirror.bytes_per_second < 0 || mirror.delete_delay_ms < 0 || mirror.delete_delay_ms > kDeleteDelayMsMax)
     return "the rate must not be negative, and the delete delay must be 0 to 365 days";
@@ -52,7 +55,7 @@ Validated create_mirror(const ValidationContext& context, const Catalog& master,
     return rejected(wire::ErrorCode::duplicate_resource, "mirror " + mirror.name + " already exists");
   if (existing == nullptr && master.mirrors().size() >= kMirrorsMax)
     return rejected(wire::ErrorCode::policy_violation, "a cluster can have 16 mirrors; delete an unused one");
-  if (context.options.authorization != AuthorizationMode::on && !change.open)
+  if (context.options.authorization != settings::AuthorizationMode::on && !change.open)
     return rejected(wire::ErrorCode::policy_violation,
                     "this cluster does not enforce ACLs, so every client could read the copies; set "
                     "kafka.authorization=on, or add --open");
@@ -165,8 +168,8 @@ Validated validate_mirror_change(const ValidationContext& context, const Catalog
 
 // Compaction that the source has just turned on may be a mistake, so it waits like the deletion of records.
 Validated update_copy(const ValidationContext& context, const Mirror& mirror, const Topic& topic,
-                      const TopicId& source_id, TopicOverrides overrides) {
-  const auto compacts = [&](const TopicOverrides& given) {
+                      const TopicId& source_id, Settings overrides) {
+  const auto compacts = [&](const Settings& given) {
     return resolve(context.options.topic_defaults, given).cleanup_compact;
   };
   // The replication factor belongs to this cluster.
@@ -182,12 +185,12 @@ Validated update_copy(const ValidationContext& context, const Mirror& mirror, co
   return command::UpdateCopy{topic.id, std::move(overrides), source};
 }
 
-Result<TopicOverrides> overrides_of_copy(const TopicSettings& defaults, const TopicOverrides& settings) {
+Result<Settings> overrides_of_copy(const TopicSettings& defaults, const Settings& settings) {
   TopicSettings unlimited = defaults;
   unlimited.message_bytes_limit = std::numeric_limits<std::int32_t>::max();  // resolve() applies the limit
   std::vector<ConfigChange> changes;
   for (const auto& [name, value] : settings) changes.push_back({.key = name, .value = value});
-  return change_overrides(unlimited, {}, changes, false);
+  return settings::change_topic(unlimited, {}, changes, false);
 }
 
 std::unexpected<Rejected> is_following(const Catalog& master, const Topic& topic) {

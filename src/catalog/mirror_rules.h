@@ -14,11 +14,10 @@ namespace esc::catalog {
 
 // Makes a topic follow the source's topic `source_id`, with these overrides.
 [[nodiscard]] Validated update_copy(const ValidationContext& context, const Mirror& mirror,
-                                    const Topic& topic, const TopicId& source_id, TopicOverrides overrides);
+                                    const Topic& topic, const TopicId& source_id, Settings overrides);
 
 // Returns the overrides that give a copy these effective settings.
-[[nodiscard]] Result<TopicOverrides> overrides_of_copy(const TopicSettings& defaults,
-                                                       const TopicOverrides& settings);
+[[nodiscard]] Result<Settings> overrides_of_copy(const TopicSettings& defaults, const Settings& settings);
 
 // Returns the error for a client that tries to change a following topic.
 [[nodiscard]] std::unexpected<Rejected> is_following(const Catalog& master, const Topic& topic);

@@ -5,6 +5,7 @@
 
 #include "esc/catalog/placement.h"
 #include "esc/catalog/replication_factor.h"
+#include "esc/settings/resolve.h"
 
 namespace esc::catalog {
 namespace {

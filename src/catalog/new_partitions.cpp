@@ -68,7 +68,7 @@ std::string requested_factor_problem(const ValidationContext& context, const Cat
   const bool is_planned = may_have_own_factor(master, topic.name);
   const auto nodes = static_cast<std::int64_t>(staying_count(master, context.options));
   const std::int64_t most = is_planned
-                                ? std::min<std::int64_t>(nodes, kFactorMax)
+                                ? std::min<std::int64_t>(nodes, settings::kFactorMax)
                                 : most_replicas(context, master, topic, groups_for(context, master, topic));
   if (request.replication_factor >= 1 && request.replication_factor <= most) return {};
   const std::string limit = std::to_string(most);
@@ -84,7 +84,9 @@ void adopt_requested_factor(const ValidationContext& context, const Catalog& mas
                             Topic& topic) {
   if (requested == -1 || !may_have_own_factor(master, topic.name)) return;
   const std::size_t factor =
-      std::cmp_greater(replicas_needed(context, topic, requested), kFactorMin) ? kFactorMax : kFactorMin;
+      std::cmp_greater(replicas_needed(context, topic, requested), settings::kFactorMin)
+          ? settings::kFactorMax
+          : settings::kFactorMin;
   if (factor != replication_factor(master))
     topic.overrides.emplace_back(kTopicFactorKey, std::to_string(factor));
 }

@@ -367,7 +367,7 @@ class Planner::Pass {
 
   // If the split is impossible, the whole Raft group gets the higher replication factor.
   bool split_by_factor() {
-    if (staying_count(catalog_, input_.options) <= kFactorMin) return false;
+    if (staying_count(catalog_, input_.options) <= settings::kFactorMin) return false;
     const auto differs = [this](const Topic& topic) {
       return topic_factor(catalog_, topic.overrides) != factor_;
     };

@@ -6,7 +6,6 @@
 #include "esc/base/quantity.h"
 #include "esc/catalog/node_settings.h"
 #include "esc/catalog/placement.h"
-#include "esc/catalog/topic_keys.h"
 #include "esc/wire/api/node_status.h"
 
 namespace esc::catalog {
@@ -34,8 +33,7 @@ std::size_t most_placed(const Catalog& catalog, std::size_t nodes, const Topic& 
 }
 
 // The message names no topic, because all who may describe the cluster can see it.
-std::string min_insync_above(std::size_t factor, const NodeOptions& options,
-                             const TopicOverrides& overrides) {
+std::string min_insync_above(std::size_t factor, const NodeOptions& options, const Settings& overrides) {
   const auto needed = resolve(options.topic_defaults, overrides).min_insync_replicas;
   if (std::cmp_less_equal(needed, factor)) return {};
   return "a topic has min.insync.replicas = " + std::to_string(needed) + ", which is more than " +
@@ -52,11 +50,11 @@ std::size_t replication_factor(const Catalog& catalog) {
   return replication_factor(catalog.settings_of(settings_of_all_nodes()));
 }
 
-std::size_t own_factor(const TopicOverrides& overrides) {
+std::size_t own_factor(const Settings& overrides) {
   return factor_at(overrides, kTopicFactorKey);
 }
 
-std::size_t topic_factor(const Catalog& catalog, const TopicOverrides& overrides) {
+std::size_t topic_factor(const Catalog& catalog, const Settings& overrides) {
   return effective_factor(replication_factor(catalog), own_factor(overrides));
 }
 
@@ -123,7 +121,7 @@ std::string factor_problem(const Catalog& catalog, const NodeOptions& options, s
 }
 
 std::string topic_factor_problem(const Catalog& catalog, const NodeOptions& options, const Topic& topic,
-                                 const TopicOverrides& after) {
+                                 const Settings& after) {
   if (own_factor(after) == own_factor(topic.overrides)) return {};
   if (replication_factor(catalog) == 0) {
     return own_factor(after) == 0
@@ -138,7 +136,7 @@ std::string topic_factor_problem(const Catalog& catalog, const NodeOptions& opti
 }
 
 bool reduces_replicas(const Catalog& catalog, const NodeOptions& options, const Topic& topic,
-                      const TopicOverrides& after) {
+                      const Settings& after) {
   const std::size_t factor = topic_factor(catalog, after);
   return factor < topic_factor(catalog, topic.overrides) &&
          factor < most_placed(catalog, staying_count(catalog, options), topic);

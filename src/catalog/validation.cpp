@@ -16,9 +16,10 @@
 #include "esc/catalog/raft_group_sizing.h"
 #include "esc/catalog/replication_factor.h"
 #include "esc/catalog/splits.h"
-#include "esc/catalog/topic_keys.h"
+#include "esc/catalog/topic_name.h"
 #include "esc/catalog/user_change.h"
-#include "esc/migration/setting_names.h"
+#include "esc/settings/change.h"
+#include "esc/settings/value.h"
 #include "mirror_rules.h"
 #include "new_partitions.h"
 
@@ -71,13 +72,18 @@ const std::string* colliding_topic(const Catalog& master, std::string name, std:
   return nullptr;
 }
 
-Status check_topic_budget(const Catalog& master, const TopicOverrides& before, const TopicOverrides& after) {
+bool has_latency_budget(const Settings& overrides) {
+  const std::string* const value = find_setting(overrides, settings::kLatencyBudgetKey);
+  return value != nullptr && parse_milliseconds(*value) > 0;
+}
+
+Status check_topic_budget(const Catalog& master, const Settings& before, const Settings& after) {
   if (has_latency_budget(before) || !has_latency_budget(after)) return {};
   const auto others = std::ranges::count_if(
       master.topics(), [](const auto& named) { return has_latency_budget(named.second.overrides); });
   if (std::cmp_less(others, kTopicBudgetsMax)) return {};
   return fail(Errc::too_large, "at most " + std::to_string(kTopicBudgetsMax) + " topics can have " +
-                                   std::string(kLatencyBudgetKey) +
+                                   std::string(settings::kLatencyBudgetKey) +
                                    "; remove it from a topic that esctl cluster status lists, or set it for "
                                    "the nodes with esctl config set");
 }
@@ -158,11 +164,11 @@ Validated Validator::operator()(const CreateTopic& admin_request) const {
     return rejected(wire::ErrorCode::policy_violation, std::move(over));
   std::vector<ConfigChange> settings;
   for (const auto& [key, value] : admin_request.settings) settings.push_back({.key = key, .value = value});
-  auto overrides = change_overrides(context.options.topic_defaults, {}, settings, false);
+  auto overrides = settings::change_topic(context.options.topic_defaults, {}, settings, false);
   if (!overrides) return rejected(wire::ErrorCode::invalid_config, std::move(overrides.error().message));
   if (const Status status = check_topic_budget(master, {}, *overrides); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
-  adopt_new_defaults(*overrides);
+  settings::adopt_new_defaults(*overrides);
   Topic topic{
       .id = new_topic_id(context.prng), .name = admin_request.topic, .overrides = *std::move(overrides)};
   adopt_requested_factor(context, master, admin_request.replication_factor, topic);
@@ -250,8 +256,9 @@ Result<std::size_t> take_own_factor(SettingsChange& wanted, std::size_t factor) 
   for (const ConfigChange& change : wanted.changes) {
     if (change.key != kTopicFactorKey) continue;
     const bool removes = change.operation == ConfigChange::Operation::remove;
-    const std::int64_t value = removes ? 0 : parse_integer(trimmed(change.value)).value_or(0);
-    if (!removes && (change.operation != ConfigChange::Operation::set || !is_replication_factor(value)))
+    const std::int64_t value = removes ? 0 : parse_integer(settings::trimmed(change.value)).value_or(0);
+    if (!removes &&
+        (change.operation != ConfigChange::Operation::set || !settings::is_replication_factor(value)))
       return fail(Errc::invalid_argument, change.key + " must be set to 3 or 5");
     factor = static_cast<std::size_t>(value);
   }
@@ -267,8 +274,8 @@ Validated Validator::operator()(const ConfigureTopic& admin_request) const {
   const bool may_reduce = take_confirmation(wanted);
   const auto factor = take_own_factor(wanted, own_factor(topic->overrides));
   if (!factor) return rejected(wire::ErrorCode::invalid_config, factor.error().message);
-  auto changed =
-      change_overrides(context.options.topic_defaults, topic->overrides, wanted.changes, wanted.replaces_all);
+  auto changed = settings::change_topic(context.options.topic_defaults, topic->overrides, wanted.changes,
+                                        wanted.replaces_all);
   if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
   if (const Status status = check_topic_budget(master, topic->overrides, *changed); !status)
     return rejected(wire::ErrorCode::invalid_config, status.error().message);
@@ -289,17 +296,23 @@ Validated Validator::operator()(const ConfigureTopic& admin_request) const {
   return command::SetOverrides{topic->id, *std::move(changed)};
 }
 
-// Returns an error message if this change of an authorization setting is invalid, or else an empty string.
-std::string access_problem(const ValidationContext& context, const Catalog& master,
-                           const SettingsOwner& owner, std::string_view key, const std::string* wanted) {
-  if (!owner.name.empty())
-    return std::string(migration::standard_setting_name(key)) + std::string(kClusterWide);
+// Returns an error message if a node setting cannot have this new value, or else an empty string.
+std::string node_value_problem(const ValidationContext& context, const Catalog& master,
+                               const SettingsOwner& owner, std::string_view key, std::string_view wanted) {
+  if (const Status status = check_against_file(context.file_options, key, wanted); !status)
+    return status.error().message;
+  if (const auto* const known = settings::find_node_key(key);
+      known->rejects_node_value && !owner.name.empty())
+    return std::string(known->name) + std::string(kClusterWide);
   const NodeOptions& options = context.options;
   const auto may_authenticate = [&options](const auto& named) {
     const User& user = named.second;
     return is_administrator(options, user) && !user.locked && !user.credentials.empty();
   };
-  if (key == kAuthorizationKey && wanted != nullptr && *wanted == "on" && !context.token_may_administer &&
+  const std::string* const before = find_setting(master.settings_of(owner), key);
+  const bool starts_enforcing =
+      key == kAuthorizationKey && wanted == "on" && (before == nullptr || *before != wanted);
+  if (starts_enforcing && !context.token_may_administer &&
       std::ranges::none_of(master.users(), may_authenticate)) {
     return "no user would be able to manage ACLs; create an administrator first with esctl user create NAME "
            "--administrator";
@@ -310,10 +323,6 @@ std::string access_problem(const ValidationContext& context, const Catalog& mast
 // Returns an error message if this change of the planner's settings is invalid, or else an empty string.
 std::string planner_problem(const ValidationContext& context, const Catalog& master,
                             const SettingsOwner& owner, const Settings& after, bool may_reduce) {
-  for (const std::string_view key : {kReplicationFactorKey, kBalanceKey, kBalanceDelayKey}) {
-    if (find_setting(after, key) != nullptr && !owner.name.empty())
-      return std::string(key) + std::string(kClusterWide);
-  }
   const std::size_t factor = replication_factor(after);
   if (factor == 0 && owner == settings_of_all_nodes() && !master.draining().empty())
     return "a node is being decommissioned, which needs the replication factor; wait until that has finished";
@@ -339,15 +348,16 @@ Validated Validator::operator()(const ConfigureOwner& admin_request) const {
                     "at most " + std::to_string(kSettingsOwnersMax) +
                         " consumer groups and nodes can have dynamic settings; remove unused settings");
   }
-  auto changed =
-      of_group ? change_group_settings(context.consumer_times, before, wanted.changes, wanted.replaces_all)
-               : change_node_settings(context.file_options, before, wanted.changes, wanted.replaces_all);
+  auto changed = of_group ? settings::change_group({.times = context.consumer_times}, before, wanted.changes,
+                                                   wanted.replaces_all)
+                          : settings::change_node(context.file_options, context.file_options.file_settings,
+                                                  before, wanted.changes, wanted.replaces_all);
   if (!changed) return rejected(wire::ErrorCode::invalid_config, std::move(changed.error().message));
-  for (const std::string_view key : {kAuthorizationKey, kCutOffKey}) {
-    const std::string* const now = find_setting(*changed, key);
-    const std::string* const then = find_setting(before, key);
-    if (now == then || (now != nullptr && then != nullptr && *now == *then)) continue;
-    if (std::string problem = access_problem(context, master, owner, key, now); !problem.empty())
+  for (const ConfigChange& change : wanted.changes) {
+    const std::string* const value = of_group ? nullptr : find_setting(*changed, change.key);
+    if (value == nullptr) continue;
+    if (std::string problem = node_value_problem(context, master, owner, change.key, *value);
+        !problem.empty())
       return rejected(wire::ErrorCode::invalid_config, std::move(problem));
   }
   if (std::string problem = planner_problem(context, master, owner, *changed, may_reduce); !problem.empty())

@@ -51,7 +51,7 @@ struct AdminRequestRecord {
   std::int32_t partitions = -1;
   TopicId id{};
   std::string name{};
-  catalog::TopicOverrides settings{};
+  catalog::Settings settings{};
   std::vector<catalog::ConfigChange> changes{};
   // Omits `kind`, which precedes these fields and is handled separately.
   static void describe(auto& fields, auto& self) {
@@ -119,7 +119,7 @@ void write(ByteWriter& writer, const AdminRequest& admin_request) {
   }
 }
 
-std::vector<NodeId> nodes_of(const catalog::TopicOverrides& settings) {
+std::vector<NodeId> nodes_of(const catalog::Settings& settings) {
   std::vector<NodeId> nodes;
   for (const auto& [place, node] : settings)
     nodes.emplace_back(static_cast<std::uint32_t>(std::strtoul(node.c_str(), nullptr, 10)));

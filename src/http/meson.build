@@ -12,6 +12,6 @@ module_sources = files('auth/caller_permissions.cpp', 'auth/client_address.cpp',
   'rest/duplex_exchange.cpp', 'rest/delivery.cpp', 'rest/relay.cpp', 'rest/times.cpp', 'rest/v2.cpp', 'rest/v2_consumers.cpp', 'rest/v2_records.cpp',
   'rest/v2_topics.cpp', 'rest/v3_acls.cpp', 'rest/v3_cluster.cpp', 'rest/v3_configs.cpp', 'rest/v3_groups.cpp', 'rest/v3_partitions.cpp',
   'rest/v3_records.cpp', 'rest/v3_topics.cpp', 'routes.cpp', 'services.cpp', 'site.cpp', 'stream.cpp') + [console_pack]
-module_needs = ['base', 'wire', 'obs', 'client', 'ops', 'auth', 'json', 'async', 'oauth', 'async_client', 'search', 'monitor']
+module_needs = ['base', 'wire', 'obs', 'client', 'ops', 'auth', 'json', 'settings', 'async', 'oauth', 'async_client', 'search', 'monitor']
 module_deps = [dep_fmt, dep_crypto, threads]
 module_options = off_data_path

@@ -6,7 +6,8 @@
 
 #include "esc/base/quantity.h"
 #include "esc/base/text.h"
-#include "esc/catalog/topic_keys.h"
+#include "esc/settings/topic_settings.h"
+#include "esc/settings/value.h"
 
 namespace esc::mirror {
 namespace {
@@ -15,25 +16,14 @@ constexpr std::int8_t kSetOnTopic = 1;
 constexpr std::int64_t kUnlimited = std::numeric_limits<std::int64_t>::max();
 constexpr std::size_t kNotedTextMax = 100;
 
-// The cluster's own replication and hardware decide the excluded settings.
-bool is_copied(const catalog::TopicKey& key) {
-  return !std::holds_alternative<catalog::KeptRule>(key.rule) &&
-         !std::holds_alternative<catalog::FixedRule>(key.rule) && key.name != "min.insync.replicas" &&
-         key.name != catalog::kLatencyBudgetKey;
-}
-
 // Returns the nearest valid value, or nullopt if there is none.
-std::optional<std::string> nearest_valid(const catalog::TopicKey& key, std::string_view value) {
-  constexpr std::int64_t kMessageBytesMin = 1024;
-  catalog::TopicSettings settings;
-  settings.message_bytes_limit = std::numeric_limits<std::int32_t>::max();
-  if (catalog::set(key, settings, value)) return catalog::value_of(key, settings, nullptr);
+std::optional<std::string> nearest_valid(const settings::TopicKey& key, std::string_view value) {
+  settings::TopicSettings topic;
+  topic.message_bytes_limit = std::numeric_limits<std::int32_t>::max();
+  if (set_value(key, topic, value)) return value_of(key, topic);
   const auto number = parse_integer(value);
-  if (!number) return std::nullopt;
-  if (const auto* const rule = std::get_if<catalog::NumberRule>(&key.rule))
-    return std::to_string(std::clamp(*number, rule->min, rule->max));
-  if (key.name == "max.message.bytes") return std::to_string(kMessageBytesMin);
-  return std::nullopt;
+  if (!number || !key.type.is_integer()) return std::nullopt;
+  return std::to_string(std::clamp(*number, key.type.min, key.type.max));
 }
 
 }  // namespace
@@ -42,34 +32,34 @@ bool is_own_setting(wire::Array<wire::DescribeConfigsResponse::Config> configs, 
   // An empty cleanup.policy determines the retention of the copy.
   return std::ranges::any_of(configs, [name](const auto& config) {
     const bool never_cleans =
-        config.name == "cleanup.policy" && catalog::trimmed(config.value.value_or("")).empty();
+        config.name == "cleanup.policy" && settings::trimmed(config.value.value_or("")).empty();
     return config.config_source == kSetOnTopic &&
            (config.name == name || (never_cleans && name.starts_with("retention.")));
   });
 }
 
-catalog::TopicOverrides copied_settings(wire::Array<wire::DescribeConfigsResponse::Config> configs,
-                                        std::set<std::string>& notes) {
+settings::Overrides copied_settings(wire::Array<wire::DescribeConfigsResponse::Config> configs,
+                                    std::set<std::string>& notes) {
   // Kafka before 3.6 lacks these keys, and the defaults of this cluster may be stricter.
   std::map<std::string, std::string> values = {
       {"message.timestamp.after.max.ms", std::to_string(kUnlimited)},
       {"message.timestamp.before.max.ms", std::to_string(kUnlimited)}};
   bool never_cleans = false;
   for (const auto& config : configs) {
-    const std::string_view given = catalog::trimmed(config.value.value_or(""));
-    const catalog::TopicKey* const key = catalog::find_topic_key(config.name);
+    const std::string_view given = settings::trimmed(config.value.value_or(""));
+    const auto* const key = settings::find_topic_key(config.name);
     if (config.name == "cleanup.policy" && given.empty()) {
       never_cleans = true;
       continue;
     }
-    const bool is_wanted = key != nullptr && is_copied(*key);
+    const bool is_wanted = key != nullptr && key->is_mirrored;
     const std::optional<std::string> value = is_wanted ? nearest_valid(*key, given) : std::nullopt;
     const std::string name = shown(cut(config.name, kNotedTextMax));
     if (!value) {
       if (is_wanted || config.config_source == kSetOnTopic) notes.insert(name + " is not copied");
       continue;
     }
-    if (key->type != catalog::ConfigType::real && parse_integer(given) != parse_integer(*value))
+    if (key->type.kind != settings::Kind::real && parse_integer(given) != parse_integer(*value))
       notes.insert(name + "=" + shown(cut(given, kNotedTextMax)) + " is copied as " + *value);
     values[std::string(key->name)] = *value;
   }

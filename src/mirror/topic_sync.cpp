@@ -169,7 +169,7 @@ Task<Result<bool>> TopicSync::update(const Copies& copies, std::span<const Sourc
   const wire::DescribeConfigsRequest describe{resources};
   const auto described = co_await source_.ask<wire::DescribeConfigsResponse>(source_.any_broker(), describe);
   if (!described) co_return std::unexpected(described.error());
-  std::deque<catalog::TopicOverrides> settings;
+  std::deque<settings::Overrides> settings;
   std::vector<std::vector<wire::CopyTopicsRequest::Setting>> views;
   std::vector<wire::CopyTopicsRequest::Topic> changes;
   for (const auto& result : described->message.results) {

@@ -4,7 +4,6 @@
 #include <map>
 
 #include "access_sync.h"
-#include "esc/catalog/topic_settings.h"
 #include "round_report.h"
 
 namespace esc::mirror {

@@ -514,7 +514,7 @@ void Shard::look_for_users() {
   if (!present) return;
   looked_for_users_ = true;
   const bool needed =
-      options_.broker.authorization == catalog::AuthorizationMode::on ||
+      options_.broker.authorization == settings::AuthorizationMode::on ||
       std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::requires_authentication);
   if (!needed || *present || options_.broker.token_may_administer()) return;
   const std::string fix =
@@ -526,7 +526,7 @@ void Shard::look_for_users() {
 void Shard::report_whether_serving(Nanos now) {
   // Report authorization as off only when the catalog is up to date.
   const bool authorization_enforced =
-      broker_.context().options().authorization == catalog::AuthorizationMode::on;
+      broker_.context().options().authorization == settings::AuthorizationMode::on;
   if (authorization_enforced != control_.authorization_enforced.load(std::memory_order_relaxed) &&
       (authorization_enforced || broker_.context().cluster().current())) {
     control_.authorization_enforced.store(authorization_enforced, std::memory_order_relaxed);

@@ -40,9 +40,9 @@ TEST(OpenAddresses, are_those_where_others_need_no_login) {
   EXPECT_EQ(open_addresses(config).size(), 2U) << "health and metrics only";
   config.http.allow_read = true;
   EXPECT_EQ(open_addresses(config).size(), 3U);
-  config.kafka.authorization = Authorization::on;
+  config.dynamic.authorization = settings::AuthorizationMode::on;
   EXPECT_EQ(open_addresses(config).size(), 0U);
-  config.kafka.authorization = Authorization::observe;
+  config.dynamic.authorization = settings::AuthorizationMode::observe;
   config.kafka.login = true;
   EXPECT_EQ(open_addresses(config), std::vector<std::string>{"0.0.0.0:9093"});
   config.kafka.listeners[0].certificates = tls::CertificatePolicy::require;

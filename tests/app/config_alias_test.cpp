@@ -42,15 +42,15 @@ Config config_from_options(const std::vector<const char*>& options) {
 
 // Returns a valid TOML value that is not the default of `key`.
 std::string changed_value(const ConfigKey& key) {
-  if (key.kind == KeyKind::boolean) return "true";
-  return key.kind == KeyKind::choice ? toml_quoted(key.choices.back()) : "'7'";
+  if (key.type.kind == Kind::boolean) return "true";
+  return key.type.kind == Kind::choice ? toml_quoted(key.type.choices.back()) : "'7'";
 }
 
 TEST(ConfigAlias, a_file_accepts_either_name_and_rejects_conflicting_values) {
   for (const ConfigKey& key : config_keys()) {
-    const std::string standard(key.path);
-    const std::string old(stored_setting_name(key.path));
-    EXPECT_EQ(standard_setting_name(key.path), key.path);
+    const std::string standard(key.name);
+    const std::string old(stored_setting_name(key.name));
+    EXPECT_EQ(standard_setting_name(key.name), key.name);
     if (old == standard) continue;
     SCOPED_TRACE(standard);
     const std::string value = " = " + changed_value(key) + "\n";

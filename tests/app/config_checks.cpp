@@ -415,7 +415,7 @@ Checks listener_security_checks() {
   return {
       {"kafka.authorization",
        "on",
-       {catalog::AuthorizationMode::on, 401},
+       {settings::AuthorizationMode::on, 401},
        ESC_OBSERVE(broker_of(node).authorization, http_status(node, "/metrics")),
        with_http()},
       {"kafka.administrators", "Group:ops", true,

@@ -25,13 +25,13 @@ Result<Config> load_with_variables(std::vector<const char*> variables,
 TEST(ConfigEnvironment, each_key_has_its_own_variable) {
   std::set<std::string> names{"ESCD_CONFIG"};
   for (const ConfigKey& key : config_keys()) {
-    const std::string entry = variable_name(key.path) + "=a=b";
-    EXPECT_TRUE(names.insert(variable_name(key.path)).second) << key.path;
+    const std::string entry = variable_name(key.name) + "=a=b";
+    EXPECT_TRUE(names.insert(variable_name(key.name)).second) << key.name;
     const char* const environment[] = {"PATH=/bin", entry.c_str(), nullptr};
     ConfigSources sources;
     add_environment(sources, environment);
     ASSERT_EQ(sources.overrides.size(), 1U) << entry;
-    EXPECT_EQ(sources.overrides[0].key, key.path);
+    EXPECT_EQ(sources.overrides[0].key, key.name);
     EXPECT_EQ(sources.overrides[0].value, "a=b");
   }
   EXPECT_EQ(variable_name("tuning.wal.bytes_max"), "ESCD_TUNING_WAL_BYTES_MAX");
@@ -46,7 +46,7 @@ TEST(ConfigEnvironment, a_variable_overrides_the_file_and_an_option_overrides_th
                                            "ESCD_PROFILE=throughput", "ESCD_KAFKA_ADVERTISE="},
                                           {"--node-id", "8"});
   ASSERT_TRUE(config) << config.error().message;
-  EXPECT_EQ(config->topics.default_partitions, 7U);
+  EXPECT_EQ(config->dynamic.default_partitions, 7U);
   EXPECT_EQ(config->node.name, "variable");
   EXPECT_EQ(config->profile, "throughput");
   EXPECT_FALSE(config->kafka.advertise);

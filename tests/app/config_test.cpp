@@ -11,6 +11,7 @@
 #include "../../src/app/config_key.h"
 #include "../../src/app/config_value.h"
 #include "esc/app/build_info.h"
+#include "esc/obs/log.h"
 
 namespace esc::app {
 namespace {
@@ -122,14 +123,14 @@ level = "debug"
   EXPECT_EQ(config.node.id, NodeId(7));
   EXPECT_EQ(config.kafka.listen, (HostPort{"0.0.0.0", 19092}));
   EXPECT_EQ(config.kafka.advertise, (HostPort{"broker-1.example", 19092}));
-  EXPECT_FALSE(config.topics.auto_create);
-  EXPECT_EQ(config.topics.retention_ms, 3'600'000);
-  EXPECT_EQ(config.topics.retention_bytes, -1);
-  EXPECT_EQ(config.topics.max_message_bytes, 2048u);
+  EXPECT_FALSE(config.dynamic.auto_create_topics);
+  EXPECT_EQ(config.dynamic.topic_defaults.retention_ms, 3'600'000);
+  EXPECT_EQ(config.dynamic.topic_defaults.retention_bytes, -1);
+  EXPECT_EQ(config.dynamic.topic_defaults.max_message_bytes, 2048u);
   EXPECT_EQ(config.tuning.idle, topo::IdleStrategy::park);
   EXPECT_EQ(config.tuning.cpu_list.to_string(), "2,3");
   EXPECT_EQ(config.tuning.wal.segment_bytes, 32 * kMiB);
-  EXPECT_EQ(config.log.level, LogLevel::debug);
+  EXPECT_EQ(config.dynamic.log_level, obs::LogLevel::debug);
 }
 
 TEST(ConfigText, values_as_people_type_them_equal_the_clean_ones) {
@@ -376,10 +377,10 @@ TEST(ConfigFormat, defaults_are_shown_without_a_data_directory) {
 TEST(ConfigFormat, defaults_lie_within_their_own_ranges) {
   Config config;
   for (const ConfigKey& key : config_keys()) {
-    if (key.get_number == nullptr) continue;
-    const std::int64_t value = key.get_number(config);
-    EXPECT_TRUE((value >= key.low && value <= key.high) || (key.may_be_unlimited && value == -1)) << key.path;
-    EXPECT_FALSE(key.meaning.empty()) << key.path;
+    EXPECT_TRUE(!key.type.is_integer() || key.type.accepts(key.field.number(config))) << key.name;
+    EXPECT_TRUE(key.type.choices.empty() || key.field.number(config) < std::ssize(key.type.choices))
+        << key.name;
+    EXPECT_FALSE(key.help.empty()) << key.name;
   }
 }
 
@@ -758,7 +759,7 @@ TEST(CommandLine, options_become_overrides) {
   EXPECT_EQ(config->kafka.listen.port, 0);
   EXPECT_EQ(config->tuning.cores, 2u);
   EXPECT_EQ(config->log.format, LogFormat::json);
-  EXPECT_FALSE(config->topics.auto_create);
+  EXPECT_FALSE(config->dynamic.auto_create_topics);
   EXPECT_EQ(config->profile, "ci");
 }
 

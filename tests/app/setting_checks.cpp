@@ -43,8 +43,13 @@ ConsumerTimes consumer_times_of(TestNode& node) {
   return node.broker().coordinators().of(RaftGroupId(0)).options().own_consumer_times(kCheckedName);
 }
 
+Observed observe_muted(TestNode& node) {
+  node.serve();
+  return catalog::group_settings(node.broker().context().cluster().catalog(), {}, kCheckedName).is_muted;
+}
+
 // The produce path reads these settings for each batch.
-const catalog::TopicSettings& topic_of(TestNode& node) {
+const settings::TopicSettings& topic_of(TestNode& node) {
   (void)checked_partition(node);
   return node.broker().context().cluster().find(kCheckedName)->settings;
 }
@@ -55,7 +60,7 @@ store::CompactionRules compaction_of(TestNode& node) {
 
 // How the node compresses a batch that arrives uncompressed.
 Observed observe_compression(TestNode& node) {
-  const auto compression = catalog::compression_of(topic_of(node), wire::Codec::none);
+  const auto compression = settings::compression_of(topic_of(node), wire::Codec::none);
   return compression ? Observed(compression->codec, compression->level) : Observed("unchanged");
 }
 
@@ -99,8 +104,8 @@ std::vector<WiringCheck> node_setting_checks() {
       {"balance.delay.ms", "77000", 77 * kSecond, ESC_OBSERVE(current_options(node).balance_delay)},
       {"connections.max.idle.ms", "77000", 77 * kSecond, ESC_OBSERVE(current_options(node).connection_idle)},
       {"default.replication.factor", "5", 5, ESC_OBSERVE(current_options(node).replication_factor)},
-      {"kafka.cut_off", "serve", true, ESC_OBSERVE(current_options(node).serves_cut_off)},
-      {"kafka.rights", "observe", catalog::AuthorizationMode::observe,
+      {"kafka.when_isolated", "serve", true, ESC_OBSERVE(current_options(node).serves_cut_off)},
+      {"kafka.authorization", "observe", settings::AuthorizationMode::observe,
        ESC_OBSERVE(current_options(node).authorization)},
       {"log.level", "debug", true, ESC_OBSERVE(node.parts().log.enabled(obs::LogLevel::debug))},
       {"num.partitions", "77", 77, ESC_OBSERVE(current_options(node).default_partitions)},
@@ -119,6 +124,7 @@ std::vector<WiringCheck> consumer_group_setting_checks() {
        ESC_OBSERVE(consumer_times_of(node).heartbeat_interval_ms)},
       {"consumer.session.timeout.ms", "77000", 77'000,
        ESC_OBSERVE(consumer_times_of(node).session_timeout_ms)},
+      {"console.muted", "true", true, observe_muted},
   };
 }
 

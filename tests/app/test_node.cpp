@@ -35,9 +35,9 @@ std::uint16_t bound_port(int fd) {
 }
 
 std::string toml_line(const std::string& path, const std::string& value) {
-  const auto key = std::ranges::find(config_keys(), path, &ConfigKey::path);
+  const auto key = std::ranges::find(config_keys(), path, &ConfigKey::name);
   const bool bare =
-      key != config_keys().end() && (key->kind == KeyKind::boolean || key->kind == KeyKind::count);
+      key != config_keys().end() && (key->type.kind == Kind::boolean || key->type.kind == Kind::count);
   return fmt::format("{} = {}\n", path, bare ? value : toml_quoted(value));
 }
 

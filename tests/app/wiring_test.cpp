@@ -4,11 +4,10 @@
 
 #include <algorithm>
 #include <exception>
-#include <variant>
+#include <type_traits>
 
 #include "../../src/app/config_key.h"
 #include "esc/catalog/node_settings.h"
-#include "esc/catalog/topic_keys.h"
 #include "wiring_check.h"
 
 namespace esc::app::test {
@@ -48,45 +47,37 @@ struct KeyTable {
   }
 };
 
-template <class Keys, class Name>
-KeyNames names_in(const Keys& keys, Name name) {
+// The settings without an effect need no check, and the topic defaults share those of the topic settings.
+template <class Values>
+KeyNames names_in(std::span<const settings::Key<Values>> keys) {
   KeyNames names;
-  for (const auto& key : keys) names.emplace_back(key.*name);
-  return names;
-}
-
-// The product's table declares that the other topic settings have no effect, and the manual says so.
-KeyNames topic_keys_with_effect() {
-  KeyNames names;
-  for (const catalog::TopicKey& key : catalog::topic_keys()) {
-    const bool inert = std::holds_alternative<catalog::KeptRule>(key.rule) ||
-                       std::holds_alternative<catalog::FixedRule>(key.rule);
-    if (!inert) names.emplace_back(key.name);
+  for (const auto& key : keys) {
+    const bool is_topic_default =
+        std::is_same_v<Values, settings::NodeSettings> && key.scope == settings::Scope::topic;
+    if (key.has_effect && !is_topic_default) names.emplace_back(key.name);
   }
   return names;
 }
 
 const KeyTable& config_table() {
-  static const KeyTable table{names_in(config_keys(), &ConfigKey::path), config_checks(),
-                              "tests/app/config_checks.cpp"};
+  static const KeyTable table{names_in(config_keys()), config_checks(), "tests/app/config_checks.cpp"};
   return table;
 }
 
 const KeyTable& node_table() {
-  static const KeyTable table{names_in(catalog::node_keys(), &catalog::NodeKey::name), node_setting_checks(),
+  static const KeyTable table{names_in(settings::node_keys()), node_setting_checks(),
                               "node_setting_checks() in tests/app/setting_checks.cpp"};
   return table;
 }
 
 const KeyTable& consumer_group_table() {
-  static const KeyTable table{names_in(catalog::group_keys(), &catalog::ConsumerGroupKey::name),
-                              consumer_group_setting_checks(),
+  static const KeyTable table{names_in(settings::group_keys()), consumer_group_setting_checks(),
                               "consumer_group_setting_checks() in tests/app/setting_checks.cpp"};
   return table;
 }
 
 const KeyTable& topic_table() {
-  static const KeyTable table{topic_keys_with_effect(), topic_setting_checks(),
+  static const KeyTable table{names_in(settings::topic_keys()), topic_setting_checks(),
                               "topic_setting_checks() in tests/app/setting_checks.cpp"};
   return table;
 }
@@ -145,18 +136,29 @@ TEST_P(ConfigKeyWiring, reaches_its_component) {
   settings[key] = check->value;
   const Result<Config> from_file = load_settings(sandbox, settings);
   ASSERT_TRUE(from_file) << from_file.error().message;
-  const ConfigKey& row = *std::ranges::find(config_keys(), key, &ConfigKey::path);
+  const ConfigKey& row = *std::ranges::find(config_keys(), key, &ConfigKey::name);
   EXPECT_NE(print_key(*from_file, row), print_key(Config(), row)) << "The check must not use the default.";
 
   const Result<Config> from_option = load_settings(sandbox, check->context, {{key, check->value}});
   ASSERT_TRUE(from_option) << from_option.error().message;
   for (const ConfigKey& each : config_keys()) {
     EXPECT_EQ(print_key(*from_option, each), print_key(*from_file, each))
-        << each.path << " depends on whether --set or the file sets " << key;
+        << each.name << " depends on whether --set or the file sets " << key;
   }
 
   TestNode node(sandbox, from_file);
   EXPECT_EQ(observation(*check, node), sandbox.expand(check->expected.text)) << key << " = " << check->value;
+}
+
+TEST(ConfigKeys, include_every_key_that_a_dynamic_setting_overrides) {
+  const auto check = [](const settings::Definition& key) {
+    if (key.file_key.empty()) return;
+    const ConfigKey* const in_file = find_config_key(key.file_key);
+    EXPECT_TRUE(in_file != nullptr && in_file->file_key == key.file_key)
+        << "Add dynamic_key(\"" << key.file_key << "\") at its place in the table of configuration keys.";
+  };
+  std::ranges::for_each(settings::node_keys(), check);
+  std::ranges::for_each(settings::group_keys(), check);
 }
 
 TEST_P(NodeSettingWiring, reaches_its_component) {

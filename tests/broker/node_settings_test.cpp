@@ -43,9 +43,11 @@ class NodeSettings : public testing::Test {
   static BrokerOptions options() {
     BrokerOptions options;
     options.topic_defaults.retention_ms = 3'600'000;  // in the file
+    static constexpr settings::Definition kId = {.name = "node.id"};
+    static constexpr settings::Definition kListen = {.name = "kafka.listen", .kafka_names = {"listeners"}};
+    static constexpr settings::Definition kSecret = {.name = "cluster.secret", .is_secret = true};
     options.file_settings = {
-        {.key = "kafka.listen", .value = "0.0.0.0:9092", .unless_set = "127.0.0.1:9092"},
-        {.key = "cluster.secret", .value = "(not shown)", .unless_set = {}, .secret = true}};
+        {&kId, "1", "1"}, {&kListen, "0.0.0.0:9092", "127.0.0.1:9092"}, {&kSecret, "(not shown)", ""}};
     return options;
   }
   void SetUp() override {
@@ -178,7 +180,7 @@ TEST_F(NodeSettings, what_cannot_be_changed_is_refused_with_a_sentence) {
   const std::map<std::pair<std::string, std::string>, std::string> sentences = {
       {{"log.retention.sm", "1"}, "log.retention.sm: unknown setting; did you mean log.retention.ms?"},
       {{"num.partitions", "many"}, "num.partitions = many: the value must be a whole number from 1 to 10000"},
-      {{"log.level", "loud"}, "log.level = loud: the value must be debug, info, warn or error"},
+      {{"log.level", "loud"}, "log.level = loud: the value must be error, warn, info or debug"},
       {{"log.retention.ms", "soon"},
        "log.retention.ms = soon: the value must be a whole number from -1 to 9223372036854775807"},
       {{"listeners", "PLAINTEXT://:9"},

@@ -6,7 +6,7 @@
 namespace esc::broker::test {
 namespace {
 
-BrokerOptions with_rights_in_file(catalog::AuthorizationMode mode) {
+BrokerOptions with_rights_in_file(settings::AuthorizationMode mode) {
   BrokerOptions options;
   options.authorization = mode;
   return options;
@@ -18,10 +18,10 @@ void store_rights(World& world, std::string value) {
 }
 
 TEST(RightsInFile, the_stricter_value_applies_and_is_described) {
-  World world(1, with_rights_in_file(catalog::AuthorizationMode::observe));
+  World world(1, with_rights_in_file(settings::AuthorizationMode::observe));
   world.lead();
   store_rights(world, "off");
-  EXPECT_EQ(world.broker->context().options().authorization, catalog::AuthorizationMode::observe);
+  EXPECT_EQ(world.broker->context().options().authorization, settings::AuthorizationMode::observe);
   const wire::String key = "kafka.rights";
   const wire::DescribeConfigsRequest::Resource resource{
       .resource_type = kNodeSettings,
@@ -33,17 +33,17 @@ TEST(RightsInFile, the_stricter_value_applies_and_is_described) {
   EXPECT_EQ(described.results[0].configs[0].value, "observe");
   EXPECT_EQ(described.results[0].configs[0].config_source, 4) << "STATIC_BROKER_CONFIG";
   store_rights(world, "on");
-  EXPECT_EQ(world.broker->context().options().authorization, catalog::AuthorizationMode::on);
+  EXPECT_EQ(world.broker->context().options().authorization, settings::AuthorizationMode::on);
 }
 
 TEST(RightsInFile, clients_wait_until_the_node_knows_the_acls) {
-  World world(1, with_rights_in_file(catalog::AuthorizationMode::on));
+  World world(1, with_rights_in_file(settings::AuthorizationMode::on));
   world.broker->context().set_catalog_current(false);
   EXPECT_FALSE(world.broker->context().knows_authorization()) << "a denial would be final for the client";
 }
 
 TEST(RightsInFile, a_cluster_without_acls_denies_everything) {
-  World world(1, with_rights_in_file(catalog::AuthorizationMode::on));
+  World world(1, with_rights_in_file(settings::AuthorizationMode::on));
   world.lead();
   const std::array topics = {wire::MetadataRequest::Topic{.name = "orders"}};
   wire::MetadataRequest request;

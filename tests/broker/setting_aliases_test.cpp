@@ -89,8 +89,9 @@ TEST_F(StandardNames, appear_in_errors) {
 
 TEST(StandardNamesDescribed, unless_the_request_lists_an_old_name) {
   BrokerOptions options;
-  options.authorization = catalog::AuthorizationMode::observe;
-  options.file_settings = {{.key = "raft_groups", .value = "6", .unless_set = "0"}};
+  options.authorization = settings::AuthorizationMode::observe;
+  const settings::Definition raft_groups = {.name = "raft_groups"};
+  options.file_settings = {{&raft_groups, "6", "0"}};
   World world(1, options);
   world.lead();
   EXPECT_EQ(describe_node_keys(world, {"kafka.when_isolated", "raft_groups"}),

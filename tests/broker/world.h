@@ -114,7 +114,6 @@ struct World final : replica::RaftGroupOwner, Router {
     options.cluster_id = "test";
     options.groups = kGroups;
     options.request_pool_bytes = options.response_pool_bytes = pool_bytes;
-    options.topic_defaults.message_bytes_limit = 32 * std::int64_t{kMiB};
     for (std::uint32_t id = 1; id <= 3; ++id)
       options.nodes.push_back({.node = NodeId(id), .host = "host" + std::to_string(id), .port = 9092});
     broker = std::make_unique<Broker>(env, log, registry.scope(), options, *this);

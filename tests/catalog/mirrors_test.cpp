@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "esc/catalog/mirror_access.h"
-#include "esc/catalog/topic_keys.h"
 #include "esc/catalog/validation.h"
 
 namespace esc::catalog {
@@ -45,7 +44,7 @@ class Mirrors : public testing::Test {
     ASSERT_EQ(submit(wanted), Code::none);
     ASSERT_EQ(change(Action::start, "there"), Code::none);
   }
-  Code copy(const std::string& topic, std::int32_t partitions = 2, TopicOverrides settings = {}, int id = 1) {
+  Code copy(const std::string& topic, std::int32_t partitions = 2, Settings settings = {}, int id = 1) {
     return submit(CopyTopic{"m", topic, {static_cast<std::byte>(id)}, partitions, std::move(settings)});
   }
   Code promote(const Promotion& promotion) {
@@ -159,7 +158,7 @@ TEST_F(Mirrors, a_promotion_applies_once_and_survives_a_checkpoint) {
   EXPECT_FALSE(topic("a1").source.follows);
   EXPECT_EQ(topic("a1").source.since, promoted_at);
   EXPECT_EQ(topic("a1").source.gap, 9);
-  EXPECT_EQ(resolve({}, topic("a1").overrides).retention_ms, -1);
+  EXPECT_EQ(resolve(TopicSettings(), topic("a1").overrides).retention_ms, -1);
   EXPECT_TRUE(topic("b1").source.follows);
   EXPECT_FALSE(catalog_.find_mirror("m")->groups.selects("g"));
   EXPECT_EQ(copy("a1"), Code::resource_not_found);
@@ -192,7 +191,7 @@ TEST_F(Mirrors, only_a_reverse_mirror_reclaims_a_topic_and_only_by_its_id) {
 
 TEST_F(Mirrors, compaction_that_the_source_turns_on_waits_for_the_delay_or_the_promotion) {
   start();
-  const TopicOverrides compact{{"cleanup.policy", "compact"}};
+  const Settings compact{{"cleanup.policy", "compact"}};
   ASSERT_EQ(copy("new", 2, compact), Code::none);
   EXPECT_EQ(topic("new").source.compacts_from, 0);
   for (const char* const name : {"kept", "undone", "promoted"}) {
@@ -227,7 +226,7 @@ TEST_F(Mirrors, the_delete_delay_outlasts_the_promotion_and_the_mirror_and_keep_
   reload();
   EXPECT_EQ(topic("compacted").source.hold, (PromotionHold{.delay_ms = 100, .of_compaction = true}));
   EXPECT_EQ(topic("plain").source.hold, (PromotionHold{.delay_ms = 100, .keeps_deleted = true}));
-  EXPECT_EQ(resolve({}, topic("plain").overrides).retention_ms, -1);
+  EXPECT_EQ(resolve(TopicSettings(), topic("plain").overrides).retention_ms, -1);
   EXPECT_EQ(topic("plain").source.since, since) << "the partitions skip no further offsets";
 }
 

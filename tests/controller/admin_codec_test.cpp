@@ -23,7 +23,7 @@ struct Layout {
   std::int32_t partitions = -1;
   TopicId id{};
   std::string name{};
-  catalog::TopicOverrides settings{};
+  settings::Overrides settings{};
   std::vector<catalog::ConfigChange> changes{};
 
   [[nodiscard]] std::vector<std::byte> bytes() const {

@@ -27,6 +27,7 @@
 #include "esc/base/units.h"
 #include "esc/host/requirements.h"
 #include "esc/oauth/issuer_config.h"
+#include "esc/settings/node_settings.h"
 #include "esc/tls/certificate_policy.h"
 #include "esc/tls/link_policy.h"
 #include "esc/tls/version.h"
@@ -44,7 +45,6 @@ struct NodeConfig {
   std::string name;  // display name; the host name if empty
   std::string rack;
   std::string cluster_id;  // if empty, the id is read from the data directory or generated at first start
-  std::int64_t latency_budget_us = 0;
 };
 
 // One entry of cluster.nodes. All nodes that bootstrap a cluster must have the same list.
@@ -130,17 +130,12 @@ struct ListenerConfig : ListenerSecurity {
 // a value is doubled.
 [[nodiscard]] Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text);
 
-// Selects whether ACLs are ignored, evaluated only to log denials, or enforced.
-enum class Authorization : std::uint8_t { off, observe, on };
-
 // [kafka]. The security settings apply to `listen`.
 struct KafkaConfig : ListenerSecurity {
   HostPort listen{"127.0.0.1", 9092};  // in a cluster, defaults to this node's address in cluster.nodes
   bool listen_is_set = false;
   std::optional<HostPort> advertise;  // defaults to `listen` with the bound port
   std::vector<ListenerConfig> listeners;
-  // The dynamic setting kafka.authorization can select a stricter mode than this, but not a weaker one.
-  Authorization authorization = Authorization::off;
   // The user groups whose members are administrators. See auth::parse_group_principals().
   std::string administrators;
 };
@@ -195,17 +190,6 @@ struct HttpConfig {
   std::string host_names;  // additional host names that browsers use for this node, comma-separated
 };
 
-// [topics]: the defaults for settings that a topic does not override.
-struct TopicDefaults {
-  bool auto_create = true;  // create unknown topics that Metadata or Produce requests name
-  std::uint32_t default_partitions = 1;
-  std::uint32_t default_replication_factor = 0;  // 0 = every node has every partition
-  std::int64_t retention_ms = 604'800'000;       // 7 days; -1 = no limit
-  std::int64_t retention_bytes = -1;             // per partition; -1 = no limit
-  std::uint64_t segment_bytes = 64 * kMiB;       // a partition's segment file is rolled at this size
-  std::uint32_t max_message_bytes = 1 * kMiB;    // limit for one record batch, before decompression
-};
-
 // [tuning.memory]: the memory budget of one data core. All of it is reserved at startup.
 struct MemoryTuning {
   // The limit for the total memory of frames, receive buffers, requests and responses, which are sized below.
@@ -257,11 +241,6 @@ struct CompactionTuning {
   std::uint64_t memory_bytes = 16 * kMiB;      // memory for keys, per data core
 };
 
-// [tuning.copy]: the copies of replicas to other nodes.
-struct CopyTuning {
-  std::uint64_t bytes_per_second = 128 * kMiB;  // per node, on top of the Raft group's write rate
-};
-
 enum class DatagramBackend : std::uint8_t { off, udp, xdp, dpdk };
 inline constexpr std::array<std::string_view, 4> kDatagramPorts = {"off", "udp", "xdp", "dpdk"};
 
@@ -292,8 +271,6 @@ struct ConsumerGroupTuning {
   std::uint32_t initial_rebalance_delay_ms = 3'000;  // Kafka's group.initial.rebalance.delay.ms
   std::uint32_t session_timeout_min_ms = 6'000;
   std::uint32_t session_timeout_max_ms = 1'800'000;
-  std::uint32_t heartbeat_interval_ms = 5'000;      // for the consumer protocol (KIP-848)
-  std::uint32_t session_timeout_ms = 45'000;        // for the consumer protocol (KIP-848)
   std::uint32_t members_max = 1'000;                // per consumer group
   std::uint32_t groups_max = 10'000;                // consumer groups per Raft group
   std::uint64_t state_bytes_max = 32 * kMiB;        // size of members and offsets, per Raft group
@@ -313,10 +290,7 @@ struct LimitTuning {
   std::uint32_t request_bytes_max = 8 * kMiB;     // a larger request closes the connection
   std::uint32_t connection_requests_max = 256;    // requests in flight per connection
   std::uint32_t connection_bytes_max = 8 * kMiB;  // bytes of requests in flight per connection
-  std::int64_t connection_idle_ms = 600'000;      // Kafka's connections.max.idle.ms; -1 = no limit
   std::uint64_t fetch_session_bytes = 36 * kMiB;  // per data core; 0 disables fetch sessions
-  std::uint32_t topics_max = 10'000;
-  std::uint32_t partitions_max = 100'000;  // total for all topics on the node
 };
 
 // [tuning]
@@ -336,7 +310,6 @@ struct TuningConfig {
   CheckpointTuning checkpoint;
   SegmentTuning segments;
   CompactionTuning compaction;
-  CopyTuning copy;
   NetTuning net;
   RaftTuning raft;
   ConsumerGroupTuning consumer_groups;
@@ -344,12 +317,10 @@ struct TuningConfig {
   LimitTuning limits;
 };
 
-enum class LogLevel : std::uint8_t { error, warn, info, debug };
 enum class LogFormat : std::uint8_t { text, json };
 
 // [log]
 struct LogConfig {
-  LogLevel level = LogLevel::info;
   LogFormat format = LogFormat::text;
 };
 
@@ -375,9 +346,12 @@ struct Config {
   PeerConfig peer;
   AdminConfig admin;
   HttpConfig http;
-  TopicDefaults topics;
   TuningConfig tuning;
   LogConfig log;
+  // The keys that the settings of a node, a topic or a consumer group can override, such as those of
+  // [topics].
+  settings::NodeSettings dynamic;
+  settings::GroupSettings group_defaults;
   std::vector<std::string> source_warnings;  // see ConfigSources::warnings
 };
 

@@ -18,14 +18,14 @@
 #include "esc/base/node_record.h"
 #include "esc/broker/raft_group_table.h"
 #include "esc/catalog/catalog.h"
-#include "esc/catalog/topic_settings.h"
 #include "esc/flight/timeline.h"
+#include "esc/settings/topic_settings.h"
 
 namespace esc::broker {
 
 struct TopicView {
   const catalog::Topic* topic = nullptr;
-  catalog::TopicSettings settings;
+  settings::TopicSettings settings;
   flight::TopicHash hash = flight::kAllTopics;
 };
 
@@ -53,7 +53,7 @@ class ClusterView {
  public:
   // `nodes` is the initial node list, which the catalog's list replaces later. This node (`self`) keeps the
   // client address given in `nodes`, even if the catalog has a different one.
-  ClusterView(const catalog::TopicSettings& defaults, RaftGroupTable& groups, std::vector<NodeRecord> nodes,
+  ClusterView(const settings::TopicSettings& defaults, RaftGroupTable& groups, std::vector<NodeRecord> nodes,
               NodeId self)
       : defaults_(defaults), groups_(groups) {
     const auto own = std::ranges::find(nodes, self, &NodeRecord::node);
@@ -131,9 +131,9 @@ class ClusterView {
   // Returns the counts, which are cached until a topic changes.
   [[nodiscard]] const TopicCount& count_topics();
   [[nodiscard]] const catalog::Catalog& catalog() const { return catalog_; }
-  [[nodiscard]] const catalog::TopicSettings& defaults() const { return defaults_; }
+  [[nodiscard]] const settings::TopicSettings& defaults() const { return defaults_; }
   // Sets the default topic settings. Returns true if they changed.
-  bool set_defaults(const catalog::TopicSettings& defaults) {
+  bool set_defaults(const settings::TopicSettings& defaults) {
     if (defaults == defaults_) return false;
     defaults_ = defaults;
     refresh();
@@ -257,7 +257,7 @@ class ClusterView {
   // Updates `access_settings_` from the catalog. Returns true if they changed.
   [[nodiscard]] bool takes_access_settings();
 
-  catalog::TopicSettings defaults_;
+  settings::TopicSettings defaults_;
   catalog::Catalog catalog_;
   std::map<std::string, TopicView, std::less<>> views_;
   std::map<flight::TopicHash, std::string_view> names_;  // points to the keys of `views_`

@@ -1,5 +1,5 @@
 // The options that each core's Broker receives at startup. Dynamic settings override some of them at runtime
-// (esc/catalog/node_settings.h).
+// (esc/settings/node_settings.h).
 #pragma once
 
 #include <algorithm>

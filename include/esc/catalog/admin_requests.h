@@ -13,11 +13,12 @@
 #include "esc/auth/credential.h"
 #include "esc/base/ids.h"
 #include "esc/catalog/catalog.h"
-#include "esc/catalog/topic_settings.h"
 #include "esc/wire/api/alter_mirror.h"
 #include "esc/wire/error_code.h"
 
 namespace esc::catalog {
+
+using settings::ConfigChange;
 
 // In each of the following types, kRepeatable is true if the request is idempotent. A request that is not
 // idempotent cannot simply be retried when its outcome is unknown. Instead, is_reflected_in_catalog() checks
@@ -28,7 +29,7 @@ struct CreateTopic {
   std::string topic{};
   std::int32_t partitions = -1;          // -1 for the default
   std::int16_t replication_factor = -1;  // -1 for the default
-  TopicOverrides settings{};
+  Settings settings{};
   bool operator==(const CreateTopic&) const = default;
 };
 
@@ -196,8 +197,8 @@ struct CopyTopic {
   std::string topic{};
   TopicId source_id{};
   std::int32_t partitions = 0;
-  TopicOverrides settings{};  // the overrides of the copy
-  TopicId reclaimed{};        // a reverse mirror makes the topic with this id follow instead of creating one
+  Settings settings{};  // the overrides of the copy
+  TopicId reclaimed{};  // a reverse mirror makes the topic with this id follow instead of creating one
   bool operator==(const CopyTopic&) const = default;
   static void describe(auto& fields, auto& self) {
     fields(self.mirror, self.topic, self.source_id, self.partitions, self.settings, self.reclaimed);

@@ -21,6 +21,7 @@
 #include "esc/base/topic_id.h"
 #include "esc/base/units.h"
 #include "esc/catalog/mirror.h"
+#include "esc/settings/overrides.h"
 
 namespace esc::catalog {
 
@@ -30,7 +31,8 @@ struct PartitionAssignment {
   static void describe(auto& fields, auto& self) { fields(self.id, self.group); }
 };
 
-using Settings = std::vector<std::pair<std::string, std::string>>;
+using Settings = settings::Overrides;
+using settings::find_setting;
 
 struct Topic {
   TopicId id{};

@@ -12,29 +12,20 @@
 
 namespace esc::catalog {
 
-// These dynamic settings apply to the whole cluster.
-inline constexpr std::string_view kReplicationFactorKey = "default.replication.factor";
-inline constexpr std::string_view kBalanceKey = "balance";
-inline constexpr std::string_view kBalanceDelayKey = "balance.delay.ms";
+using settings::kReplicationFactorKey;
 // With the value "true", this key confirms a lower replication factor in the same request. It is not stored.
 inline constexpr std::string_view kReduceReplicasKey = "reduce.replicas";
 // A topic's own replication factor. DescribeConfigs omits it, because Kafka has no such setting and tools
 // copy the settings of a topic to other clusters.
 inline constexpr std::string_view kTopicFactorKey = "replication.factor";
 
-inline constexpr std::size_t kFactorMin = 3;
-inline constexpr std::size_t kFactorMax = 5;
-
-[[nodiscard]] constexpr bool is_replication_factor(std::int64_t value) {
-  return value == kFactorMin || value == kFactorMax;
-}
 // These two return 0 if no replication factor is set.
 [[nodiscard]] std::size_t replication_factor(const Settings& of_all_nodes);
 [[nodiscard]] std::size_t replication_factor(const Catalog& catalog);
 // Returns 0 if the topic has no replication factor of its own.
-[[nodiscard]] std::size_t own_factor(const TopicOverrides& overrides);
+[[nodiscard]] std::size_t own_factor(const Settings& overrides);
 // Returns the replication factor of a topic. A topic's own factor counts only while the cluster has one.
-[[nodiscard]] std::size_t topic_factor(const Catalog& catalog, const TopicOverrides& overrides);
+[[nodiscard]] std::size_t topic_factor(const Catalog& catalog, const Settings& overrides);
 // Returns the replication factors of all that the Raft group stores, or the cluster's if it is empty.
 [[nodiscard]] std::set<std::size_t> factors_in(const Catalog& catalog, const NodeOptions& options,
                                                RaftGroupId group);
@@ -64,9 +55,9 @@ inline constexpr std::size_t kFactorMax = 5;
                                          std::size_t factor, bool may_reduce);
 // The same for a topic. The result omits the confirmation, which reduces_replicas() decides.
 [[nodiscard]] std::string topic_factor_problem(const Catalog& catalog, const NodeOptions& options,
-                                               const Topic& topic, const TopicOverrides& after);
+                                               const Topic& topic, const Settings& after);
 // Returns true if these settings would delete replicas of the topic.
 [[nodiscard]] bool reduces_replicas(const Catalog& catalog, const NodeOptions& options, const Topic& topic,
-                                    const TopicOverrides& after);
+                                    const Settings& after);
 
 }  // namespace esc::catalog

@@ -14,7 +14,6 @@
 
 #include "esc/base/units.h"
 #include "esc/base/wall_clock.h"
-#include "esc/catalog/topic_key_help.h"
 #include "esc/obs/http_usage.h"
 #include "esc/obs/metrics.h"
 #include "esc/ops/history.h"
@@ -68,7 +67,6 @@ struct SiteOptions {
   oauth::Issuers* issuers = nullptr;    // outlives the site; null if the node accepts no tokens
   WallMs sso_session_ms = 0;            // the lifetime of a session after single sign-on
   std::vector<std::string> administrator_groups{};
-  std::vector<catalog::TopicKeyHelp> topic_keys{};
 };
 
 [[nodiscard]] std::shared_ptr<ops::HttpSite> make_site(SiteOptions options);

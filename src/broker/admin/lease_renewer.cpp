@@ -18,7 +18,7 @@ constexpr peer::RpcMethod kRenewLease{.kind = peer::kServiceLease,
 void LeaseRenewer::do_work(Index sent, NodeId leader) {
   // Hold a lease in observe mode too, so that clients need not wait when enforcement begins.
   const bool needs_lease = context_.options().nodes.size() > 1 || context_.is_secured() ||
-                           context_.options().authorization == catalog::AuthorizationMode::observe;
+                           context_.options().authorization == settings::AuthorizationMode::observe;
   if (needs_lease && leader != NodeId(0)) ask();
   if (lease_.extend(sent)) {
     notify_every_core(context_.router(),

@@ -38,7 +38,7 @@ constexpr Obstacle kUnknownFilter{
 
 // Returns the reason, if any, why the client cannot use the ACL APIs.
 Obstacle obstacle(const CoreContext& context, const Request& request) {
-  const bool off = context.options().authorization == catalog::AuthorizationMode::off;
+  const bool off = context.options().authorization == settings::AuthorizationMode::off;
   return off && !request.client().administrator ? kOff : Obstacle{};
 }
 
@@ -48,7 +48,7 @@ Obstacle obstacle_to_changes(CoreContext& context, const Request& request) {
   if (const Obstacle rejection = obstacle(context, request); rejection.code != ErrorCode::none)
     return rejection;
   const ErrorCode rejection = Access(context, request).check_cluster(auth::Operation::alter);
-  if (context.options().authorization == catalog::AuthorizationMode::observe &&
+  if (context.options().authorization == settings::AuthorizationMode::observe &&
       !request.client().administrator)
     return kOnlyObserved;
   return {rejection, rejection == ErrorCode::none ? std::string_view() : kNotAuthorized};

@@ -51,9 +51,8 @@ void LagResponse::done() {
   response.generation_id = view.generation;
   response.group_state = to_string(view.phase);
   response.partitions = partitions;
-  response.muted =
-      code == wire::ErrorCode::none && catalog::is_muted(broker.context().cluster().catalog().settings_of(
-                                           {.type = catalog::kResourceGroup, .name = view.id}));
+  response.muted = code == wire::ErrorCode::none &&
+                   catalog::group_settings(broker.context().cluster().catalog(), {}, view.id).is_muted;
   broker.request_manager().respond(*request, response);
 }
 

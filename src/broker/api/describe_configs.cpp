@@ -8,12 +8,9 @@
 #include <tuple>
 
 #include "../core/access.h"
-#include "../core/settings.h"
 #include "../requests/respond.h"
 #include "esc/catalog/node_settings.h"
-#include "esc/catalog/topic_keys.h"
 #include "esc/migration/setting_names.h"
-#include "esc/wire/api/group_lag.h"
 #include "esc/wire/api/list_config_resources.h"
 #include "handlers.h"
 #include "shown_settings.h"
@@ -59,7 +56,6 @@ struct Alike {
 bool is_this_node(const CoreContext& context, std::string_view name);
 void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
             DescribedResource& described);
-std::vector<Setting> settings_of_group(const BrokerOptions& options, const catalog::Settings& own);
 
 }  // namespace
 
@@ -101,13 +97,15 @@ void handle_describe_configs(Broker& broker, Request& request) {
         continue;
       }
       results[i].configs = describe_as(resource, &view->topic->overrides, [&] {
-        return settings_of_topic(broker.context(), view->settings, view->topic->overrides, true);
+        return settings_of_topic(broker.context(), view->settings, view->topic->overrides);
       });
     } else if (resource.resource_type == catalog::kResourceGroup && !name.empty()) {
       const catalog::Settings& own = broker.context().cluster().catalog().settings_of(
           {.type = catalog::kResourceGroup, .name = std::string(name)});
-      results[i].configs =
-          describe_as(resource, &own, [&] { return settings_of_group(broker.context().options(), own); });
+      results[i].configs = describe_as(resource, &own, [&] {
+        return settings::describe_group({.times = broker.context().options().groups_options.consumer_times},
+                                        own);
+      });
     } else if (resource.resource_type != catalog::kResourceBroker) {
       reject(wire::ErrorCode::invalid_request,
              "only topics (2), brokers (4) and consumer groups (32) have configurations");
@@ -200,30 +198,6 @@ void encode(const wire::DescribeConfigsRequest& asked, const Resource& resource,
     }
     answer.synonyms = std::span(described.synonyms).subspan(first);
   }
-}
-
-std::vector<Setting> settings_of_group(const BrokerOptions& options, const catalog::Settings& own) {
-  std::vector<Setting> all;
-  const ConsumerTimes built_in;
-  for (const catalog::ConsumerGroupKey& key : catalog::group_keys()) {
-    Setting& setting = all.emplace_back();
-    setting.key = key.name;
-    setting.type = catalog::ConfigType::int32;
-    setting.documentation = key.documentation;
-    if (const std::string* const value = catalog::find_setting(own, key.name))
-      setting.layers.push_back({std::string(key.name), *value, Source::group});
-    setting.add_file("group." + std::string(key.name),
-                     std::to_string(options.groups_options.consumer_times.*key.field),
-                     std::to_string(built_in.*key.field));
-  }
-  Setting& muted = all.emplace_back();
-  muted.key = wire::kMutedSetting;
-  muted.type = catalog::ConfigType::boolean;
-  muted.documentation = "Whether the console hides its warning while the consumer group has no members";
-  if (const std::string* const value = catalog::find_setting(own, muted.key))
-    muted.layers.push_back({std::string(muted.key), *value, Source::group});
-  muted.add_file(muted.key, "false", "false");
-  return all;
 }
 
 }  // namespace

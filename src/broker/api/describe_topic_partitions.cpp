@@ -6,6 +6,7 @@
 #include "../cluster/replica_lists.h"
 #include "../core/access.h"
 #include "../requests/respond.h"
+#include "esc/catalog/topic_name.h"
 #include "handlers.h"
 
 namespace esc::broker {

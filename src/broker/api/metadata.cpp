@@ -11,6 +11,7 @@
 #include "../core/access.h"
 #include "../requests/respond.h"
 #include "client_call.h"
+#include "esc/catalog/topic_name.h"
 #include "esc/wire/api/describe_cluster.h"
 #include "esc/wire/api/describe_nodes.h"
 #include "handlers.h"

@@ -5,7 +5,7 @@
 #include "../requests/respond.h"
 #include "client_call.h"
 #include "esc/catalog/mirror_access.h"
-#include "esc/catalog/topic_keys.h"
+#include "esc/settings/value.h"
 #include "esc/wire/api/copy_access.h"
 #include "esc/wire/api/copy_offsets.h"
 #include "esc/wire/api/copy_records.h"
@@ -73,7 +73,7 @@ replica::CopiedIds copied_ids(const CoreContext& context, const TopicView& view,
                               const wire::FetchResponse::DedupWindow& window) {
   const auto rule = wire::EventIdRule::parse(window.id);
   if (!rule || window.window_ms <= 0) return {};
-  dedup::Limits limits = catalog::dedup_limits(view.settings);
+  dedup::Limits limits = settings::dedup_limits(view.settings);
   limits.window_ms = std::min(window.window_ms, dedup::kWindowMsMax);
   return {Offset(window.first_offset), *rule,
           dedup::make_key(view.topic->id, as_bytes(context.options().cluster_id)), limits};
@@ -267,9 +267,9 @@ void handle_copy_topics(Broker& broker, Request& request) {
     // Every core holds the overrides of every topic, so inherited values that equal the defaults are left
     // out.
     for (const auto& [name, value, is_own] : topic.settings) {
-      const catalog::TopicKey* const key = catalog::find_topic_key(name);
+      const auto* const key = settings::find_topic_key(name);
       if (is_own || key == nullptr ||
-          catalog::value_of(*key, broker.context().options().topic_defaults, nullptr) != value)
+          settings::value_of(*key, broker.context().options().topic_defaults) != value)
         copy.settings.emplace_back(name, value);
     }
     call->admin_requests.emplace_back(std::move(copy));

@@ -297,7 +297,7 @@ void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> 
   response.listener_certificates = certificates;
   response.secrets = static_cast<std::int32_t>(options.node_users.size());
   // With ACLs enforced, no address counts as open, because ACLs also restrict unauthenticated clients.
-  if (options.authorization != catalog::AuthorizationMode::on)
+  if (options.authorization != settings::AuthorizationMode::on)
     response.open_addresses = static_cast<std::int32_t>(options.open_addresses);
   std::array<StatusResponse::Disk, 2> disks;
   response.disks = std::span(disks).first(describe_disks(options, total.disk, disks));

@@ -2,6 +2,7 @@
 #include "../requests/respond.h"
 #include "client_call.h"
 #include "esc/catalog/moves.h"
+#include "esc/catalog/topic_name.h"
 #include "esc/wire/api/move_replicas.h"
 #include "esc/wire/api/raise_groups.h"
 #include "esc/wire/api/split_raft_group.h"

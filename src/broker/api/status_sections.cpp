@@ -135,7 +135,8 @@ std::vector<wire::NodeStatusResponse::Setting> list_settings(const std::vector<S
     if (setting.secret) continue;
     const Setting::Layer& last = setting.layers.back();
     listed.back().value = std::string_view(setting.layers.front().value);
-    listed.back().default_value = last.source == Source::built_in ? std::string_view(last.value) : "";
+    listed.back().default_value =
+        last.source == settings::Source::built_in ? std::string_view(last.value) : "";
   }
   return listed;
 }

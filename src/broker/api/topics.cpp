@@ -224,15 +224,15 @@ struct CreatedSettings {
   CreatedConfigs answers;
 };
 
-const CreatedConfigs& show_created(const Broker& broker, const catalog::TopicOverrides& settings,
-                                   std::map<catalog::TopicOverrides, CreatedSettings>& shown) {
+const CreatedConfigs& show_created(const Broker& broker, const catalog::Settings& settings,
+                                   std::map<catalog::Settings, CreatedSettings>& shown) {
   const auto [at, is_new] = shown.try_emplace(settings);
   CreatedSettings& created = at->second;
   if (!is_new) return created.answers;
-  catalog::TopicOverrides overrides = settings;
-  catalog::adopt_new_defaults(overrides);
-  created.settings = settings_of_topic(
-      broker.context(), resolve(broker.context().cluster().defaults(), overrides), overrides, true);
+  catalog::Settings overrides = settings;
+  settings::adopt_new_defaults(overrides);
+  created.settings = settings_of_topic(broker.context(),
+                                       resolve(broker.context().cluster().defaults(), overrides), overrides);
   for (const Setting& setting : created.settings) {
     const Setting::Layer& in_force = setting.layers.front();
     created.answers.push_back({.name = setting.key,
@@ -262,7 +262,7 @@ void respond_to_create_topics(Broker& broker, AdminCall& call) {
   const auto results = answers<wire::CreateTopicsResponse::Topic>(broker, call);
   if (results.data() == nullptr) return;
   const bool with_settings = call.request->header.version >= 5 && results.size() <= kShownTopicsMax;
-  std::map<catalog::TopicOverrides, CreatedSettings> shown;
+  std::map<catalog::Settings, CreatedSettings> shown;
   const Access access(broker.context(), *call.request);
   for (std::size_t i = 0; i < results.size(); ++i) {
     const auto& [asked, outcome, settled] = call.admin_requests[i];

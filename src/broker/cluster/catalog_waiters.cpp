@@ -34,7 +34,7 @@ void CatalogWaiters::hold(Request& request) {
   // might not enforce ACLs either, because its configuration file can differ.
   if (api_rules(request.header).is_lookup && uses_first_listener(request) &&
       can_authorize_client(context_, request) &&
-      context_.options().authorization != catalog::AuthorizationMode::on)
+      context_.options().authorization != settings::AuthorizationMode::on)
     return pass_on(request);
   waiting_.push_back(&request);
 }
@@ -120,7 +120,7 @@ void CatalogWaiters::on_request(const peer::RpcCaller& caller, ByteView frame) {
   const auto header = wire::parse_request(frame);
   if (!context_.cluster().current() || !header || !api_rules(*header).is_lookup) return;
   // Only the forwarding node knows the client's identity. It responds itself once its ACLs are current.
-  if (context_.options().authorization == catalog::AuthorizationMode::on) return;
+  if (context_.options().authorization == settings::AuthorizationMode::on) return;
   const ByteSpan copy = request_manager_.request_pool().allocate(frame.size());
   Request* const request = copy.empty() ? nullptr : request_manager_.new_request();
   if (request == nullptr) {

@@ -129,7 +129,7 @@ void LimitSurvey::measure_event_ids(const replica::RaftGroup& group) {
     if (partition->memory().ids == nullptr) continue;
     const TopicView* const view = context_.cluster().find(std::string_view(partition->identity().topic));
     if (view == nullptr || view->settings.dedup_window_ms <= 0) continue;
-    const dedup::Limits window = catalog::dedup_limits(view->settings);
+    const dedup::Limits window = settings::dedup_limits(view->settings);
     context_.limits().measure(Limit::event_ids, group.event_ids_used(*partition, window.window_ms),
                               window.ids_max(), [&] { return "topic " + view->topic->name; });
   }

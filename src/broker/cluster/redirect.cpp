@@ -54,7 +54,7 @@ bool depends_on_catalog(const CoreContext& context, const Request& request) {
   const bool logs_in = request.header.api->key == wire::ApiKey::sasl_authenticate;
   if (logs_in || (login != nullptr && login->known_by != IdentitySource::node)) return true;
   const ListenerRules rules = context.options().rules_of(request.connection->listener());
-  return context.options().authorization == catalog::AuthorizationMode::on && !rules.of_administrators;
+  return context.options().authorization == settings::AuthorizationMode::on && !rules.of_administrators;
 }
 
 void redirect_client(CoreContext& context, RequestManager& request_manager, Request& request) {

@@ -27,13 +27,13 @@ Access::Access(CoreContext& context, const Request& request)
     : context_(context),
       request_(request),
       client_(request.client()),
-      mode_(client_.administrator ? catalog::AuthorizationMode::off : context.options().authorization) {}
+      mode_(client_.administrator ? settings::AuthorizationMode::off : context.options().authorization) {}
 
 wire::ErrorCode Access::check(auth::Operation operation, ResourceType type, std::string_view name) const {
   const bool for_nodes = operation == auth::Operation::write && is_audit(type, name);
   if (for_nodes) return reject(operation, type, name, true);
   if (unlimited() || (operations(type, name) & auth::bit(operation)) != 0) return wire::ErrorCode::none;
-  return reject(operation, type, name, mode_ == catalog::AuthorizationMode::on);
+  return reject(operation, type, name, mode_ == settings::AuthorizationMode::on);
 }
 
 wire::ErrorCode Access::check_settings(auth::Operation operation, std::int8_t resource_type,
@@ -69,18 +69,18 @@ bool Access::cluster_covers(auth::Operation operation, std::string_view topic) c
 }
 
 bool Access::allows(auth::Operation operation, ResourceType type, std::string_view name) const {
-  return mode_ != catalog::AuthorizationMode::on || (operations(type, name) & auth::bit(operation)) != 0;
+  return mode_ != settings::AuthorizationMode::on || (operations(type, name) & auth::bit(operation)) != 0;
 }
 
 bool Access::shows(ResourceType type, std::string_view name, auth::Operation operation) const {
   if (unlimited() || (operations(type, name) & auth::bit(operation)) != 0) return true;
-  if (mode_ == catalog::AuthorizationMode::on) return false;
+  if (mode_ == settings::AuthorizationMode::on) return false;
   if (request_.connection != nullptr) report(context_.omissions(), operation, type, name, false);
   return true;
 }
 
 std::int32_t Access::authorized_operations(ResourceType type, std::string_view name) const {
-  const bool all = mode_ != catalog::AuthorizationMode::on;
+  const bool all = mode_ != settings::AuthorizationMode::on;
   return static_cast<std::int32_t>(all ? auth::operations_of(type) : operations(type, name));
 }
 

@@ -29,7 +29,7 @@ class Access {
   Access(CoreContext& context, const Request& request);
 
   // Returns true if ACLs do not apply to this client.
-  [[nodiscard]] bool unlimited() const { return mode_ == catalog::AuthorizationMode::off; }
+  [[nodiscard]] bool unlimited() const { return mode_ == settings::AuthorizationMode::off; }
 
   // Returns `none` if the operation is allowed. Otherwise reports the denial and returns
   // TOPIC_AUTHORIZATION_FAILED (29), GROUP_AUTHORIZATION_FAILED (30), CLUSTER_AUTHORIZATION_FAILED (31) or
@@ -88,7 +88,7 @@ class Access {
   CoreContext& context_;
   const Request& request_;
   const ClientIdentity& client_;
-  catalog::AuthorizationMode mode_;
+  settings::AuthorizationMode mode_;
 };
 
 }  // namespace esc::broker

@@ -13,7 +13,7 @@ constexpr std::int64_t kCanaryBytesMax = 1024;
 constexpr std::int64_t kCanarySegmentBytes = std::int64_t{kMiB};
 constexpr std::int64_t kCanaryRetentionBytes = 16 * kCanarySegmentBytes;
 
-void keep_small(catalog::TopicSettings& settings) {
+void keep_small(settings::TopicSettings& settings) {
   settings.max_message_bytes = std::min(settings.max_message_bytes, kCanaryBytesMax);
   settings.segment_bytes = std::min(settings.segment_bytes, kCanarySegmentBytes);
   if (settings.retention_bytes < 0 || settings.retention_bytes > kCanaryRetentionBytes)

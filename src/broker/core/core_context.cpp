@@ -114,15 +114,16 @@ void CoreContext::inform_groups() {
 }
 
 bool CoreContext::is_secured() const {
-  const bool enforces = options_.authorization == catalog::AuthorizationMode::on;
+  const bool enforces = options_.authorization == settings::AuthorizationMode::on;
   return (knows_clients_ || enforces) && !options_.serves_cut_off;
 }
 
 bool CoreContext::adopt_settings() {
   const obs::LogLevel log_level = options_.log_level;
-  catalog::take_settings(file_options_, cluster_.catalog(), options_);
+  static_cast<settings::NodeSettings&>(options_) =
+      resolve(file_options_, catalog::dynamic_settings(cluster_.catalog(), options_.node));
   if (options_.enforces_without_catalog && cluster_.catalog().applied() == Index(0))
-    options_.authorization = catalog::AuthorizationMode::on;
+    options_.authorization = settings::AuthorizationMode::on;
   if (is_controller_core()) log_settings(log_, file_options_, cluster_.catalog(), reported_settings_);
   if (options_.log_level != log_level) log_.set_level(options_.log_level);
   return cluster_.set_defaults(options_.topic_defaults);

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "esc/catalog/setting_names.h"
 #include "esc/migration/setting_names.h"
+#include "esc/settings/key.h"
 
 namespace esc::broker {
 
-void apply_to(const catalog::TopicSettings& settings, replica::Partition& partition) {
+void apply_to(const settings::TopicSettings& settings, replica::Partition& partition) {
   const bool deletes = settings.cleanup_delete;
   partition.set_retention({deletes ? settings.retention_ms : -1, deletes ? settings.retention_bytes : -1});
   partition.set_log_append_time(settings.log_append_time);
@@ -31,7 +31,7 @@ void apply_to(const TopicView& view, replica::Partition& partition) {
   if (view.topic->source.compacts_from != 0) partition.set_compaction(std::nullopt);
 }
 
-replica::RollRules roll_rules(const catalog::TopicSettings& settings) {
+replica::RollRules roll_rules(const settings::TopicSettings& settings) {
   // Only sealed segments are compacted, so they must roll within max.compaction.lag.ms (KIP-354).
   const std::int64_t ms = settings.cleanup_compact
                               ? std::min(settings.segment_ms, settings.max_compaction_lag_ms)
@@ -41,7 +41,11 @@ replica::RollRules roll_rules(const catalog::TopicSettings& settings) {
 
 void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catalog::Catalog& catalog,
                   catalog::Settings& told) {
-  catalog::Settings now = catalog::settings_of_node(catalog, of_file.node);
+  const auto [of_node, of_cluster] = catalog::dynamic_settings(catalog, of_file.node);
+  catalog::Settings now = of_cluster;
+  std::erase_if(
+      now, [&](const auto& setting) { return settings::find_setting(of_node, setting.first) != nullptr; });
+  now.insert(now.end(), of_node.begin(), of_node.end());
   for (const auto& [name, value] : now) {
     if (std::ranges::find(told, std::pair(name, value)) != told.end()) continue;
     if (const Status status = catalog::check_against_file(of_file, name, value); !status) {
@@ -50,21 +54,15 @@ void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catal
                                       {"cause", std::string_view(status.error().message)}});
       continue;
     }
+    const settings::Definition* const key = settings::find_node_key(name);
     log.info("setting_holds",
              {{"name", migration::standard_setting_name(name)},
               {"value", std::string_view(value)},
-              {"in_file", of_file.of_file(catalog::file_key_of(name))},
+              {"in_file", of_file.of_file(key == nullptr ? "" : key->file_key)},
               {"cause",
                "a dynamic setting overrides the configuration file; use esctl config to show or remove it"}});
   }
   told = std::move(now);
-}
-
-ConsumerTimes consumer_times(const BrokerOptions& options, const catalog::Catalog& catalog,
-                             std::string_view group) {
-  return catalog::consumer_times(
-      options.groups_options.consumer_times,
-      catalog.settings_of({.type = catalog::kResourceGroup, .name = std::string(group)}));
 }
 
 }  // namespace esc::broker

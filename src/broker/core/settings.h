@@ -9,21 +9,17 @@
 namespace esc::broker {
 
 // Passes the retention, timestamp and compaction settings to a partition.
-void apply_to(const catalog::TopicSettings& settings, replica::Partition& partition);
+void apply_to(const settings::TopicSettings& settings, replica::Partition& partition);
 // Also turns off retention while the topic follows a mirror.
 void apply_to(const TopicView& view, replica::Partition& partition);
 
 // Returns the size and age at which segments roll. These values are replicated through the partition's Raft
 // log, so that all replicas roll at the same offsets.
-[[nodiscard]] replica::RollRules roll_rules(const catalog::TopicSettings& settings);
+[[nodiscard]] replica::RollRules roll_rules(const settings::TopicSettings& settings);
 
 // Writes this node's new and changed dynamic settings to the server log. `told` holds the settings as of the
 // previous call, and the function updates it.
 void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catalog::Catalog& catalog,
                   catalog::Settings& told);
-
-// Returns the effective timeouts of a consumer group.
-[[nodiscard]] ConsumerTimes consumer_times(const BrokerOptions& options, const catalog::Catalog& catalog,
-                                           std::string_view group);
 
 }  // namespace esc::broker

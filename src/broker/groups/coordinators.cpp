@@ -1,8 +1,8 @@
 #include "coordinators.h"
 
 #include "../core/request_fields.h"
-#include "../core/settings.h"
 #include "../core/waiting_calls.h"
+#include "esc/catalog/node_settings.h"
 
 namespace esc::broker {
 namespace {
@@ -20,7 +20,9 @@ std::optional<coord::TopicInfo> info_or_nothing(const catalog::Topic* topic) {
 coord::Options coordinator_options(const CoreContext& context) {
   coord::Options options = context.options().groups_options;
   options.own_consumer_times = [&context](std::string_view name) {
-    return consumer_times(context.options(), context.cluster().catalog(), name);
+    return catalog::group_settings(context.cluster().catalog(),
+                                   context.options().groups_options.consumer_times, name)
+        .times;
   };
   return options;
 }
@@ -45,13 +47,13 @@ void KnownTopics::each(const std::function<void(const coord::TopicInfo&)>& visit
 }
 
 bool KnownTopics::shows(const coord::Viewer& viewer, std::string_view topic) const {
-  if (viewer.principal.empty() || context_.options().authorization == catalog::AuthorizationMode::off)
+  if (viewer.principal.empty() || context_.options().authorization == settings::AuthorizationMode::off)
     return true;
   const auth::Principals client{viewer.principal, viewer.groups};
   const std::uint32_t operations =
       cluster_.authorizer_for(client).operations(client, viewer.host, auth::ResourceType::topic, topic);
   if ((operations & auth::bit(auth::Operation::describe)) != 0) return true;
-  if (context_.options().authorization == catalog::AuthorizationMode::on) return false;
+  if (context_.options().authorization == settings::AuthorizationMode::on) return false;
   const std::string host(viewer.host);
   context_.omissions().note({.principal = std::string(viewer.principal), .address = host, .host = host},
                             {.operation = auth::Operation::describe,

@@ -139,7 +139,7 @@ void RecordReader::read(RequestMemory& memory, const TopicView& view, wire::Prod
   const wire::BatchView batch = *wire::BatchView::parse(item.batch);
   const bool with_ids = view.settings.dedup_window_ms > 0;
   limits.compacted = view.settings.cleanup_compact;
-  RecordWork work{.limits = limits, .compression = catalog::compression_of(view.settings, batch.codec())};
+  RecordWork work{.limits = limits, .compression = settings::compression_of(view.settings, batch.codec())};
   const std::size_t plain_bytes_here = work.compression ? kRecompressBytesHere : kPlainBytesHere;
   const bool is_long = !with_ids && (work.compression ? batch.size() > kRecompressBytesHere
                                                       : batch.codec() != wire::Codec::none &&
@@ -187,7 +187,7 @@ wire::BatchVerdict RecordReader::read_ids(RequestMemory& memory, const TopicView
         ids[static_cast<std::size_t>(number)] = bytes ? dedup::make_id(key, *bytes) : dedup::Id{};
         any = any || bytes.has_value();
       });
-  if (verdict.ok() && any) item.ids = {ids, catalog::dedup_limits(view.settings)};
+  if (verdict.ok() && any) item.ids = {ids, settings::dedup_limits(view.settings)};
   return verdict;
 }
 

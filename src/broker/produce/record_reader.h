@@ -19,7 +19,7 @@ class RecordReader {
   explicit RecordReader(CoreContext& context) : context_(context) {}
 
   // Returns true if the topic needs this reader even for uncompressed batches.
-  [[nodiscard]] static bool wanted(const catalog::TopicSettings& settings) {
+  [[nodiscard]] static bool wanted(const settings::TopicSettings& settings) {
     return settings.cleanup_compact || settings.dedup_window_ms > 0 || settings.codec.has_value();
   }
   // Processes the records of a small batch now, and defers a large batch to pass(). Sets item.code if the

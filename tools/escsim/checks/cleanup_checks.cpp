@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "esc/catalog/topic_settings.h"
+#include "esc/settings/resolve.h"
 #include "world/topics.h"
 
 namespace esc::escsim {
@@ -12,7 +12,7 @@ namespace esc::escsim {
 void CleanupChecks::observe(const catalog::Catalog& newest, Nanos now) {
   const catalog::Topic* const topic = newest.find(kAdjustedTopic);
   if (topic == nullptr) return;
-  const catalog::TopicSettings settings = catalog::resolve({}, topic->overrides);
+  const settings::TopicSettings settings = settings::resolve(settings::TopicSettings(), topic->overrides);
   if (settings.cleanup_compact || settings.retention_ms >= 0 || settings.retention_bytes >= 0) {
     keeps_since_.reset();
     forbidden_after_.reset();

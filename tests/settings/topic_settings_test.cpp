@@ -1,9 +1,27 @@
-#include "esc/catalog/topic_settings.h"
+#include "esc/settings/topic_settings.h"
 
 #include <gtest/gtest.h>
 
-namespace esc::catalog {
+#include <algorithm>
+
+#include "esc/settings/change.h"
+#include "esc/settings/resolve.h"
+
+namespace esc::settings {
 namespace {
+
+Status apply_override(TopicSettings& settings, const std::string& key, const std::string& value) {
+  return change_topic(settings, {}, {{.key = key, .value = value}}, false)
+      .transform([&](const Overrides& overrides) { settings = resolve(settings, overrides); });
+}
+
+// Returns the effective value of each key.
+Overrides describe(const TopicSettings& defaults, const Overrides& overrides = {}) {
+  Overrides values;
+  for (const Setting& setting : describe_topic(defaults, {{}, {}}, overrides, resolve(defaults, overrides)))
+    values.emplace_back(setting.key, setting.layers.front().value);
+  return values;
+}
 
 TEST(TopicSettings, a_known_number_is_taken_over) {
   TopicSettings settings;
@@ -38,51 +56,47 @@ TEST(TopicSettings, what_only_another_server_knows_can_be_removed) {
   for (const char* key :
        {"message.format.version", "message.downconversion.enable", "message.timestamp.difference.max.ms",
         "confluent.value.schema.validation", "redpanda.remote.read", "diskless.enable"}) {
-    EXPECT_TRUE(change_overrides({}, {}, {{.operation = ConfigChange::Operation::remove, .key = key}}, false))
+    EXPECT_TRUE(change_topic({}, {}, {{.operation = ConfigChange::Operation::remove, .key = key}}, false))
         << key;
-    EXPECT_FALSE(change_overrides({}, {}, {{.key = key, .value = "1"}}, false)) << key;
+    EXPECT_FALSE(change_topic({}, {}, {{.key = key, .value = "1"}}, false)) << key;
   }
 }
 
 TEST(TopicSettings, every_default_that_is_shown_can_be_set) {
   const TopicSettings defaults;
   std::vector<ConfigChange> all;
-  for (const ConfigDescription& config : describe(defaults))
-    all.push_back({.key = std::string(config.key), .value = config.value});
-  const auto overrides = change_overrides(defaults, {}, all, true);
+  for (const auto& [key, value] : describe(defaults)) all.push_back({.key = key, .value = value});
+  const auto overrides = change_topic(defaults, {}, all, true);
   ASSERT_TRUE(overrides) << overrides.error().message;
   EXPECT_EQ(overrides->size(), all.size());
-  const auto before = describe(defaults);
-  const auto after = describe(resolve(defaults, *overrides), *overrides);
-  for (std::size_t i = 0; i < before.size(); ++i) EXPECT_EQ(after[i].value, before[i].value) << before[i].key;
+  EXPECT_EQ(describe(defaults, *overrides), describe(defaults));
 }
 
 TEST(TopicSettings, messages_are_as_large_as_the_node_takes) {
   TopicSettings defaults;
   defaults.message_bytes_limit = 32 << 20;
   const auto overrides =
-      change_overrides(defaults, {}, {{.key = "max.message.bytes", .value = "33554432"}}, false);
+      change_topic(defaults, {}, {{.key = "max.message.bytes", .value = "33554432"}}, false);
   ASSERT_TRUE(overrides) << overrides.error().message;
   EXPECT_EQ(resolve(defaults, *overrides).max_message_bytes, 32 << 20);
   defaults.message_bytes_limit = 8 << 20;
   EXPECT_EQ(resolve(defaults, *overrides).max_message_bytes, 8 << 20) << "the node takes less by now";
   const auto rejected =
-      change_overrides(defaults, {}, {{.key = "max.message.bytes", .value = "33554432"}}, false);
+      change_topic(defaults, {}, {{.key = "max.message.bytes", .value = "33554432"}}, false);
   EXPECT_NE(rejected.error().message.find("topics.max_message_bytes"), std::string::npos);
 }
 
 TEST(TopicSettings, topics_keep_the_defaults_under_which_they_were_created) {
   const TopicSettings defaults;
-  EXPECT_EQ(resolve(defaults, {}).timestamp_after_max_ms, std::numeric_limits<std::int64_t>::max());
-  TopicOverrides overrides;
+  EXPECT_EQ(resolve(defaults, Overrides()).timestamp_after_max_ms, std::numeric_limits<std::int64_t>::max());
+  Overrides overrides;
   adopt_new_defaults(overrides);
   EXPECT_EQ(resolve(defaults, overrides).timestamp_after_max_ms, 3'600'000);
-  const auto replaced = change_overrides(defaults, overrides, {{.key = "retention.ms", .value = "1"}}, true);
+  const auto replaced = change_topic(defaults, overrides, {{.key = "retention.ms", .value = "1"}}, true);
   ASSERT_TRUE(replaced);
   EXPECT_EQ(resolve(defaults, *replaced).timestamp_after_max_ms, 3'600'000)
       << "also when all else is replaced";
-  for (const ConfigDescription& config : describe(resolve(defaults, overrides), overrides))
-    EXPECT_FALSE(config.key.starts_with("esc.")) << config.key;
+  for (const auto& [key, value] : describe(defaults, overrides)) EXPECT_FALSE(key.starts_with("esc.")) << key;
 }
 
 TEST(TopicSettings, throttles_of_many_partitions_are_kept_up_to_a_limit) {
@@ -90,11 +104,11 @@ TEST(TopicSettings, throttles_of_many_partitions_are_kept_up_to_a_limit) {
   for (int partition = 0; partition < 10'000; ++partition)
     throttled += (partition > 0 ? "," : "") + std::to_string(partition) + ":1";
   const std::string key = "leader.replication.throttled.replicas";
-  EXPECT_TRUE(change_overrides({}, {}, {{.key = key, .value = throttled}}, false));
+  EXPECT_TRUE(change_topic({}, {}, {{.key = key, .value = throttled}}, false));
   std::string much = throttled;
   for (int i = 0; i < 4; ++i) much += "," + throttled;
-  EXPECT_EQ(change_overrides({}, {}, {{.key = key, .value = much}}, false).error().code, Errc::too_large);
-  EXPECT_FALSE(change_overrides({}, {}, {{.key = key, .value = "0-1"}}, false));
+  EXPECT_EQ(change_topic({}, {}, {{.key = key, .value = much}}, false).error().code, Errc::too_large);
+  EXPECT_FALSE(change_topic({}, {}, {{.key = key, .value = "0-1"}}, false));
 }
 
 TEST(TopicSettings, an_unsupported_value_names_what_is_supported) {
@@ -141,33 +155,20 @@ TEST(TopicSettings, numbers_out_of_range_or_malformed_are_refused) {
 
 TEST(TopicSettings, lags_that_contradict_each_other_are_refused) {
   const TopicSettings defaults;
-  const TopicOverrides before = {{"min.compaction.lag.ms", "5000"}};
+  const Overrides before = {{"min.compaction.lag.ms", "5000"}};
   const auto rejected =
-      change_overrides(defaults, before, {{.key = "max.compaction.lag.ms", .value = "4999"}}, false);
+      change_topic(defaults, before, {{.key = "max.compaction.lag.ms", .value = "4999"}}, false);
   ASSERT_FALSE(rejected);
   EXPECT_NE(rejected.error().message.find("min.compaction.lag.ms = 5000"), std::string::npos);
-  EXPECT_TRUE(change_overrides(defaults, before, {{.key = "max.compaction.lag.ms", .value = "5000"}}, false));
-  EXPECT_TRUE(change_overrides(defaults, before, {{.key = "max.compaction.lag.ms", .value = "4999"}}, true));
+  EXPECT_TRUE(change_topic(defaults, before, {{.key = "max.compaction.lag.ms", .value = "5000"}}, false));
+  EXPECT_TRUE(change_topic(defaults, before, {{.key = "max.compaction.lag.ms", .value = "4999"}}, true));
 }
 
 TEST(TopicSettings, the_description_has_the_effective_values) {
   TopicSettings settings;
   settings.segment_bytes = 1 << 20;
-  bool found = false;
-  for (const ConfigDescription& config : describe(settings)) {
-    if (config.key == "segment.bytes") found = config.value == "1048576";
-  }
-  EXPECT_TRUE(found);
-}
-
-TEST(TopicNames, follow_kafkas_rules) {
-  EXPECT_EQ(topic_name_problem("orders.v1_final-2"), nullptr);
-  EXPECT_EQ(topic_name_problem(std::string(249, 'a')), nullptr);
-  for (const std::string& name : {std::string(), std::string("."), std::string(".."), std::string("a b"),
-                                  std::string("a/b"), std::string(250, 'a'), std::string("caf\xc3\xa9")}) {
-    EXPECT_NE(topic_name_problem(name), nullptr) << name;
-  }
+  EXPECT_EQ(std::ranges::count(describe(settings), Overrides::value_type("segment.bytes", "1048576")), 1);
 }
 
 }  // namespace
-}  // namespace esc::catalog
+}  // namespace esc::settings

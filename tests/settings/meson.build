@@ -1,0 +1,1 @@
+test_sources = files('definitions_test.cpp', 'topic_settings_test.cpp')
