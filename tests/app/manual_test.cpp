@@ -5,15 +5,18 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <string>
+#include <vector>
 
 #include "../../src/app/config_key.h"
 #include "esc/base/quantity.h"
 #include "esc/base/saved_text.h"
+#include "esc/settings/policy.h"
 #include "esc/settings/resolve.h"
 #include "esc/settings/table.h"
 #include "esc/settings/value.h"
@@ -78,20 +81,28 @@ TEST(Manual, escd_toml_lists_every_key_with_what_it_accepts) {
   check_page("man/escd.toml.5.md", "# KEYS\n", "\n# SEE ALSO\n", key_list());
 }
 
-TEST(Manual, escd_toml_lists_the_keys_that_apply_to_the_whole_cluster) {
-  const auto is_shared = [](const ConfigKey& key) { return key.scope != settings::Scope::node; };
-  std::vector<std::string> names;
-  for (const ConfigKey& key : config_keys()) {
-    if (!is_shared(key)) continue;
-    const std::string_view section = key.name.substr(0, key.name.rfind('.'));
-    const bool is_whole = std::ranges::all_of(config_keys(), [&](const ConfigKey& other) {
-      return is_shared(other) || !other.name.starts_with(section);
-    });
-    const std::string name = is_whole ? fmt::format("**[{}]**", section) : fmt::format("**{}**", key.name);
-    if (names.empty() || names.back() != name) names.push_back(name);
+constexpr std::array<std::string_view, 5> kMergeRules = {
+    "Retention keys take the longest or largest value", "Security keys take the strictest value",
+    "Lists keep the elements that all files have", "Switches and lower bounds take false or the lowest value",
+    "Limits and other defaults take the largest value"};
+
+std::string_view merge_rule(const settings::Definition& key) {
+  if (key.merge == settings::Merge::common) return kMergeRules[2];
+  if (key.merge == settings::Merge::smallest) return kMergeRules[3];
+  if (key.decides_cleanup) return kMergeRules[0];
+  return key.file_is_minimum ? kMergeRules[1] : kMergeRules[4];
+}
+
+TEST(Manual, escd_toml_lists_the_policy_keys_by_merge_rule) {
+  std::string text;
+  for (const std::string_view rule : kMergeRules) {
+    std::vector<std::string> names;
+    for (const ConfigKey& key : config_keys()) {
+      if (has_base_value(key) && merge_rule(key) == rule) names.push_back(fmt::format("**{}**", key.name));
+    }
+    text += fmt::format("\n- {}: {}.", rule, fmt::join(names, ", "));
   }
-  check_page("man/escd.toml.5.md", "so give them the same values everywhere:\n", ".\n\n",
-             fmt::format("{}", fmt::join(names, ", ")));
+  check_page("man/escd.toml.5.md", "A missing key counts as its default.\n", "\n\n", text);
 }
 
 std::string as_code(std::string_view name) {
@@ -103,7 +114,7 @@ std::string as_code(std::string_view name) {
 template <class Values>
 std::string first_cells(const settings::Key<Values>& key, Values defaults) {
   std::string value = value_of(key, defaults);
-  if (!set_value(key, defaults, value)) value = "Not set";
+  if (value.empty() || !set_value(key, defaults, value)) value = "Not set";
   const auto special = std::ranges::find(key.special_values, value, &settings::SpecialValue::value);
   if (special != key.special_values.end())
     value = value.size() > 2 ? std::string(special->meaning)
@@ -113,6 +124,7 @@ std::string first_cells(const settings::Key<Values>& key, Values defaults) {
   constexpr std::string_view kWhole = "a whole number from ";
   if (accepted.contains(kWhole)) accepted.erase(accepted.find(kWhole), kWhole.size());
   if (key.type.max > settings::kMillisecondsMax) accepted = fmt::format("{} or more", key.type.min);
+  if (key.merge == settings::Merge::common) accepted = "a list with semicolons";
   return fmt::format("| `{}` | {} | {} |", key.name, value, accepted);
 }
 
@@ -144,16 +156,12 @@ TEST(Manual, kafka_api_lists_the_topic_settings) {
 
 TEST(Manual, kafka_api_lists_the_settings_of_nodes_and_consumer_groups) {
   std::string rows;
-  const auto add = [&rows]<class Values>(const settings::Key<Values>& key) {
+  const auto add = [&rows]<class Values>(const settings::Key<Values>& key, std::string_view scope) {
     if (key.scope == settings::Scope::topic || !key.has_effect) return;
-    const char* const scope = key.scope == settings::Scope::group  ? "Consumer group"
-                              : key.scope == settings::Scope::node ? "Node"
-                              : key.rejects_node_value             ? "Cluster only"
-                                                                   : "Cluster";
     rows += fmt::format("\n{} {} | {} |", first_cells(key, Values()), scope, as_code(key.file_key));
   };
-  std::ranges::for_each(settings::node_keys(), add);
-  std::ranges::for_each(settings::group_keys(), add);
+  for (const settings::NodeKey& key : settings::node_keys()) add(key, is_policy(key) ? "Cluster" : "Node");
+  for (const settings::GroupKey& key : settings::group_keys()) add(key, "Consumer group");
   check_table("| Scope | Key in the file |", rows);
 }
 
