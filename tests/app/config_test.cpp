@@ -681,7 +681,7 @@ TEST(Config, tokens_count_only_with_their_issuer_their_purpose_and_one_source_of
   const auto good = load_config(with_tokens({audience, file}));
   ASSERT_TRUE(good.has_value()) << good.error().message;
   EXPECT_EQ(good->oauth.claim, "sub");
-  EXPECT_FALSE(good->audit.log);
+  EXPECT_FALSE(good->dynamic.audit);
   for (const char* const url :
        {"https://id.example/keys", "https://id.example:8443/a/b?c=d", "https://[::1]:1/"})
     EXPECT_TRUE(load_config(by_address(url)).has_value()) << url;

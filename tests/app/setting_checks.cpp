@@ -3,7 +3,9 @@
 #include <stdexcept>
 
 #include "../../src/broker/groups/coordinators.h"
+#include "../../src/broker/transactions/transactions.h"
 #include "esc/catalog/node_settings.h"
+#include "esc/catalog/user_change.h"
 #include "esc/client/reply.h"
 #include "esc/wire/api/create_topics.h"
 #include "esc/wire/api/incremental_alter_configs.h"
@@ -38,9 +40,29 @@ const broker::BrokerOptions& current_options(TestNode& node) {
   return node.broker().context().options();
 }
 
-ConsumerTimes consumer_times_of(TestNode& node) {
+const coord::Options& coordinator_options(TestNode& node) {
   node.serve();
-  return node.broker().coordinators().of(RaftGroupId(0)).options().own_consumer_times(kCheckedName);
+  return node.broker().coordinators().of(RaftGroupId(0)).options();
+}
+
+const txn::Options& transaction_options(TestNode& node) {
+  node.serve();
+  return node.broker().transactions().of(RaftGroupId(0)).options();
+}
+
+ConsumerTimes consumer_times_of(TestNode& node) {
+  return coordinator_options(node).own_consumer_times(kCheckedName);
+}
+
+Observed observe_audit(TestNode& node) {
+  node.serve();
+  const broker::Audit& audit = node.broker().context().audit();
+  return {audit.on(), audit.has_topic()};
+}
+
+Observed observe_peer_tls(TestNode& node) {
+  node.serve();
+  return node.shard().peer_transport().security().policy;
 }
 
 Observed observe_muted(TestNode& node) {
@@ -115,6 +137,34 @@ std::vector<WiringCheck> node_setting_checks() {
        ESC_OBSERVE(node.group().options().copy_bytes_per_second)},
       {"tuning.limits.partitions_max", "77", 77, ESC_OBSERVE(current_options(node).partitions_max)},
       {"tuning.limits.topics_max", "77", 77, ESC_OBSERVE(current_options(node).topics_max)},
+      {"audit.log", "true", {true, false}, observe_audit},
+      {"audit.topic", "true", {true, true}, observe_audit},
+      {"group.consumer.heartbeat.interval.ms", "7000", 7000,
+       ESC_OBSERVE(consumer_times_of(node).heartbeat_interval_ms)},
+      {"group.consumer.session.timeout.ms", "77000", 77'000,
+       ESC_OBSERVE(consumer_times_of(node).session_timeout_ms)},
+      {"kafka.administrators", "Group:ops", true,
+       ESC_OBSERVE(catalog::is_administrator(current_options(node), {.groups = {"ops"}}))},
+      {"peer.tls", "require", tls::LinkPolicy::require, observe_peer_tls},
+      {"tuning.consumer_groups.initial_rebalance_delay_ms", "7000", 7 * kSecond,
+       ESC_OBSERVE(coordinator_options(node).initial_rebalance_delay)},
+      {"tuning.consumer_groups.session_timeout_min_ms", "7000", 7000,
+       ESC_OBSERVE(coordinator_options(node).session_timeout_ms_min)},
+      {"tuning.consumer_groups.session_timeout_max_ms", "7000", 7000,
+       ESC_OBSERVE(coordinator_options(node).session_timeout_ms_max)},
+      {"tuning.consumer_groups.members_max", "77", 77,
+       ESC_OBSERVE(coordinator_options(node).group_members_max)},
+      {"tuning.consumer_groups.groups_max", "77", 77, ESC_OBSERVE(coordinator_options(node).groups_max)},
+      {"tuning.consumer_groups.state_bytes_max", "7000000", 7'000'000,
+       ESC_OBSERVE(coordinator_options(node).state_bytes_max)},
+      {"tuning.consumer_groups.offsets_retention_ms", "7000", 7000,
+       ESC_OBSERVE(coordinator_options(node).offsets_retention_ms)},
+      {"tuning.transactions.timeout_max_ms", "7000", 7000,
+       ESC_OBSERVE(transaction_options(node).timeout_max_ms)},
+      {"tuning.transactions.id_expiration_ms", "7000", 7000,
+       ESC_OBSERVE(transaction_options(node).id_expiration_ms)},
+      {"tuning.transactions.state_bytes_max", "7000000", 7'000'000,
+       ESC_OBSERVE(transaction_options(node).state_bytes_max)},
   };
 }
 

@@ -3,6 +3,7 @@
 
 #include "../../src/broker/admin/admin_audit.h"
 #include "esc/wire/api/fetch.h"
+#include "esc/wire/api/incremental_alter_configs.h"
 #include "esc/wire/record_batch.h"
 #include "world.h"
 #include "written_log.h"
@@ -17,9 +18,11 @@ struct Auditing : ::testing::Test {
   sim::SimClock clock;
   obs::Registry registry;
   obs::Counter& dropped = registry.scope().counter("dropped", "Lines.");
-  Audit audit{written.logger.source("core0"), clock, dropped, true};
+  obs::Counter& missing = registry.scope().counter("missing", "Lines.");
+  Audit audit{written.logger.source("core0"), clock, dropped, missing};
   const ClientIdentity ann{.principal = "User:ann", .address = "192.0.2.1:4711", .host = "192.0.2.1"};
 
+  void SetUp() override { audit.configure(true, false); }
   void pass(Nanos time) {
     clock.run_until(clock.now() + time);
     audit.do_work(clock.now());
@@ -51,9 +54,44 @@ TEST_F(Auditing, who_is_refused_a_thousand_times_hides_nobody) {
 }
 
 TEST_F(Auditing, costs_no_line_where_it_is_off) {
-  Audit off(written.logger.source("core0"), clock, dropped, false);
+  Audit off(written.logger.source("core0"), clock, dropped, missing);
   off.note(ann, {.act = "login"});
   EXPECT_EQ(written.text(), "");
+}
+
+TEST_F(Auditing, starts_at_once_and_ends_after_fifteen_seconds) {
+  audit.configure(false, true);
+  EXPECT_TRUE(audit.has_topic());
+  audit.configure(false, false);
+  pass(14 * kSecond);
+  audit.configure(false, false);  // another change of the catalog does not restart the delay
+  EXPECT_TRUE(audit.has_topic());
+  pass(kSecond);
+  EXPECT_FALSE(audit.on());
+}
+
+TEST(Audit, records_the_change_that_turns_it_off) {
+  Written written;
+  BrokerOptions options;
+  options.listener_rules = {{.is_private = true, .of_administrators = true}};
+  World world(1, options, 8 * kMiB, written.logger.source("core0"));
+  world.lead_with_topic("unaudited", 1);
+  world.finalize();
+  using Alter = wire::IncrementalAlterConfigsRequest;
+  for (const std::string_view value : {"true", "false"}) {
+    const Alter::Resource::Config config{.name = "audit.log", .value = value};
+    const Alter::Resource resource{.resource_type = 4, .resource_name = "", .configs = {&config, 1}};
+    const auto answer =
+        world.call<wire::IncrementalAlterConfigsResponse>(Alter{.resources = {&resource, 1}}, 1);
+    ASSERT_EQ(answer.responses[0].error_code, ErrorCode::none);
+  }
+  EXPECT_EQ(written.count("audit.log=false"), 1u) << written.text();
+  world.turn_for(14 * kSecond);
+  ASSERT_EQ(world.create_topic("audited", -1), ErrorCode::none);
+  world.turn_for(2 * kSecond);
+  ASSERT_EQ(world.create_topic("late", -1), ErrorCode::none);
+  EXPECT_EQ(written.count("act=create_topic"), 1u) << written.text();
+  EXPECT_FALSE(world.broker->context().audit().on());
 }
 
 TEST(Audit, has_each_change_with_who_wanted_it_and_what_became_of_it) {
@@ -201,8 +239,8 @@ TEST(TopicNamedLikeTheAudits, belongs_to_clients_unless_the_audit_goes_there) {
 }
 
 TEST_F(Auditing, counts_what_the_topic_has_no_room_for) {
-  obs::Counter& missing = registry.scope().counter("missing", "Lines.");
-  Audit kept(written.logger.source("core0"), clock, dropped, true, &missing);
+  Audit kept(written.logger.source("core0"), clock, dropped, missing);
+  kept.configure(true, true);
   for (int i = 0; i < 12'000; ++i) {
     kept.note(ann, {.act = "create_topic", .name = std::to_string(i)});
     if (i % 500 != 0) continue;

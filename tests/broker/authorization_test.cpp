@@ -297,6 +297,41 @@ TEST_F(WithRights, only_administrators_switch_them_and_for_all_nodes) {
   EXPECT_EQ(ask<wire::MetadataResponse>(wire::MetadataRequest{}, 9).topics.size(), 1u);
 }
 
+TEST_F(WithRights, alter_configs_does_not_suffice_for_administrators_audit_and_peer_tls) {
+  using Alter = wire::IncrementalAlterConfigsRequest;
+  // Without a value, the request removes the setting.
+  const auto change = [&](std::uint32_t connection, std::string_view key, wire::NullableString value) {
+    const Alter::Resource::Config config{
+        .name = key, .config_operation = static_cast<std::int8_t>(value ? 0 : 1), .value = value};
+    const Alter::Resource resource{.resource_type = kNodeSettings, .configs = {&config, 1}};
+    return by<wire::IncrementalAlterConfigsResponse>(connection, Alter{.resources = {&resource, 1}}, 1)
+        .responses[0]
+        .error_code;
+  };
+  switch_on();
+  ASSERT_EQ(create(rule(Permission::allow, Operation::alter_configs, ResourceType::cluster)),
+            ErrorCode::none);
+  const catalog::Settings guarded = {{"kafka.administrators", "Group:ops"},
+                                     {"audit.log", "true"},
+                                     {"audit.topic", "true"},
+                                     {"peer.tls", "prefer"}};
+  for (const auto& [key, value] : guarded) {
+    EXPECT_EQ(change(kStranger, key, std::string_view(value)), ErrorCode::cluster_authorization_failed)
+        << key;
+    EXPECT_EQ(change(kAdministrator, key, std::string_view(value)), ErrorCode::none) << key;
+    EXPECT_EQ(change(kStranger, key, std::nullopt), ErrorCode::cluster_authorization_failed) << key;
+  }
+  const auto stored = [&] {
+    return world.broker->context().cluster().catalog().settings_of({.type = kNodeSettings, .name = {}});
+  };
+  const catalog::Settings before = stored();
+  EXPECT_EQ(change(kStranger, "num.partitions", "7"), ErrorCode::none);
+  const wire::AlterConfigsRequest::Resource empty{.resource_type = kNodeSettings};
+  const wire::AlterConfigsRequest replacement{.resources = {&empty, 1}};
+  EXPECT_EQ(ask<wire::AlterConfigsResponse>(replacement, 2).responses[0].error_code, ErrorCode::none);
+  EXPECT_TRUE(std::ranges::is_permutation(stored(), before));
+}
+
 TEST_F(WithRights, the_replication_factor_of_a_topic_needs_alter_on_the_cluster) {
   using Alter = wire::IncrementalAlterConfigsRequest;
   const std::array configs = {Alter::Resource::Config{.name = "replication.factor", .value = "5"}};

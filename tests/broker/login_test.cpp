@@ -499,6 +499,29 @@ TEST_F(LoggingIn, administrators_are_those_of_the_catalog_and_of_the_socket) {
   EXPECT_TRUE(client().principal.starts_with("User:" + std::string(auth::kNodeUserPrefix)));
 }
 
+TEST_F(LoggingIn, ends_when_the_administrator_groups_change_the_role) {
+  const auto set_administrators = [&](const char* groups) {
+    world.apply_metadata(catalog::command::SetSettings{{.type = catalog::SettingsOwner::kNode, .name = {}},
+                                                       {{"kafka.administrators", groups}}});
+    world.turn_for(kSecond);
+  };
+  catalog::User bob = user("bob");
+  bob.groups = {"ops"};
+  world.apply_metadata(catalog::command::SetUserOfLevel4{bob});
+  set_administrators("Group:ops");
+  dial(kPrivate);
+  ASSERT_EQ(log_in("PLAIN", "ann"), ErrorCode::none);
+  const std::uint32_t of_ann = connection;
+  dial(kPrivate);
+  ASSERT_EQ(log_in("PLAIN", "bob"), ErrorCode::none);
+  EXPECT_TRUE(client().administrator);
+  set_administrators("Group:ops;Group:sre");
+  EXPECT_FALSE(closed());
+  set_administrators("Group:sre");
+  EXPECT_TRUE(closed());
+  EXPECT_FALSE(world.net.closed.contains(of_ann));
+}
+
 TEST_F(LoggingIn, is_done_by_who_shows_a_certificate) {
   dial_with_certificate(auth::test::subject_of("Billing"));
   EXPECT_EQ(count_topics(), 1u);

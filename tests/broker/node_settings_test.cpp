@@ -93,24 +93,32 @@ TEST_F(NodeSettings, show_where_they_come_from) {
   Shown retention = describe(kNodeResource, "1")["log.retention.ms"];
   EXPECT_EQ(retention.synonyms, (Layers{{"3600000", kOfFile}, {"604800000", kBuiltIn}}));
   EXPECT_EQ(alter(kNodeResource, "", "log.retention.ms", "7200000").code, ErrorCode::none);
-  EXPECT_EQ(alter(kNodeResource, "1", "log.retention.ms", "1800000").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "1", "log.retention.ms", "1800000").code, ErrorCode::invalid_config);
   retention = describe(kNodeResource, "1")["log.retention.ms"];
-  EXPECT_EQ(retention.value, "1800000");
-  EXPECT_EQ(retention.source, kOfNode);
+  EXPECT_EQ(retention.value, "7200000");
+  EXPECT_EQ(retention.source, kOfAllNodes);
   EXPECT_FALSE(retention.read_only);
-  EXPECT_EQ(
-      retention.synonyms,
-      (Layers{
-          {"1800000", kOfNode}, {"7200000", kOfAllNodes}, {"3600000", kOfFile}, {"604800000", kBuiltIn}}));
+  EXPECT_EQ(retention.synonyms,
+            (Layers{{"7200000", kOfAllNodes}, {"3600000", kOfFile}, {"604800000", kBuiltIn}}));
   EXPECT_EQ(describe(kNodeResource, "")["log.retention.ms"].value, "7200000") << "of all nodes";
   const Shown of_topic = describe(2, "orders")["retention.ms"];
-  EXPECT_EQ(of_topic.value, "1800000");
-  EXPECT_EQ(of_topic.source, kOfNode);
-  EXPECT_EQ(of_topic.synonyms.size(), 4u);
-  EXPECT_EQ(alter(kNodeResource, "1", "log.retention.ms", std::nullopt).code, ErrorCode::none);
-  EXPECT_EQ(describe(kNodeResource, "1")["log.retention.ms"].value, "7200000");
+  EXPECT_EQ(of_topic.value, "7200000");
+  EXPECT_EQ(of_topic.source, kOfAllNodes);
+  EXPECT_EQ(of_topic.synonyms.size(), 3u);
   EXPECT_EQ(alter(kNodeResource, "", "log.retention.ms", std::nullopt).code, ErrorCode::none);
   EXPECT_EQ(describe(2, "orders")["retention.ms"].value, "3600000");
+}
+
+TEST_F(NodeSettings, of_one_node_override_those_of_all_nodes) {
+  EXPECT_EQ(alter(kNodeResource, "", "log.level", "warn").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "1", "log.level", "error").code, ErrorCode::none);
+  const Shown level = describe(kNodeResource, "1")["log.level"];
+  EXPECT_EQ(level.value, "error");
+  EXPECT_EQ(level.source, kOfNode);
+  EXPECT_EQ(level.synonyms,
+            (decltype(level.synonyms){{"error", kOfNode}, {"warn", kOfAllNodes}, {"info", kBuiltIn}}));
+  EXPECT_EQ(alter(kNodeResource, "1", "log.level", std::nullopt).code, ErrorCode::none);
+  EXPECT_EQ(describe(kNodeResource, "1")["log.level"].value, "warn");
 }
 
 TEST_F(NodeSettings, fixed_ones_are_shown_and_secrets_are_not) {
@@ -153,9 +161,9 @@ TEST_F(NodeSettings, topics_are_created_as_they_say) {
     world.turn_for(100 * kMillisecond);
     return world.broker->context().cluster().find(name) != nullptr;
   };
-  EXPECT_EQ(alter(kNodeResource, "1", "auto.create.topics.enable", "false").code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "", "auto.create.topics.enable", "false").code, ErrorCode::none);
   EXPECT_FALSE(ask_for("a"));
-  EXPECT_EQ(alter(kNodeResource, "1", "auto.create.topics.enable", std::nullopt).code, ErrorCode::none);
+  EXPECT_EQ(alter(kNodeResource, "", "auto.create.topics.enable", std::nullopt).code, ErrorCode::none);
   EXPECT_TRUE(ask_for("b"));
 }
 
@@ -169,9 +177,9 @@ TEST_F(NodeSettings, a_shorter_idle_time_holds_for_connections_that_are_open) {
 }
 
 TEST_F(NodeSettings, of_another_node_leave_this_one_alone) {
-  EXPECT_EQ(alter(kNodeResource, "2", "num.partitions", "7").code, ErrorCode::none);
-  EXPECT_EQ(world.broker->context().options().default_partitions, 1);
-  const Response nobody = alter(kNodeResource, "9", "num.partitions", "7");
+  EXPECT_EQ(alter(kNodeResource, "2", "connections.max.idle.ms", "7000").code, ErrorCode::none);
+  EXPECT_EQ(world.broker->context().options().connection_idle, 600 * kSecond);
+  const Response nobody = alter(kNodeResource, "9", "connections.max.idle.ms", "7000");
   EXPECT_EQ(nobody.code, ErrorCode::invalid_request);
   EXPECT_EQ(nobody.message, "there is no node 9");
 }
@@ -240,6 +248,13 @@ TEST_F(NodeSettings, groups_have_some_too) {
   EXPECT_EQ(alter(kGroupResource, "g", "consumer.session.timeout", "30000").code, ErrorCode::invalid_config);
   EXPECT_EQ(alter(kGroupResource, "", "consumer.session.timeout.ms", "30000").code,
             ErrorCode::invalid_request);
+}
+
+TEST_F(NodeSettings, the_default_of_consumer_groups_is_dynamic) {
+  EXPECT_EQ(alter(kNodeResource, "", "group.consumer.session.timeout.ms", "30000").code, ErrorCode::none);
+  const Shown timeout = describe(kGroupResource, "g")["consumer.session.timeout.ms"];
+  EXPECT_EQ(timeout.value, "30000");
+  EXPECT_EQ(timeout.source, kOfAllNodes);
 }
 
 }  // namespace

@@ -299,6 +299,7 @@ struct World final : replica::RaftGroupOwner, Router {
   void finalize() {
     groups[0]->raise_level(kFeatureLevelMax);
     ASSERT_TRUE(turn_until([&] { return groups[1]->level() == kFeatureLevelMax; }));
+    ASSERT_TRUE(turn_until([&] { return broker->context().cluster().catalog().has_policy(); }));
   }
   // This node leads, and has the topic.
   void lead_with_topic(std::string_view name, std::int32_t partitions) {

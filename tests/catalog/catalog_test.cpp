@@ -548,7 +548,10 @@ TEST(Catalog, each_command_has_the_bytes_of_its_format) {
        CatalogBytes()(1, 28)(8, 9)(1, 4)("")(4, 0)},
       {command::ForgetTopics{{topic_id(1)}}, CatalogBytes()(1, 29)(4, 1).id(1)},
       {command::PromoteWithHold{{"m", {{"t"}, {"g"}, 9, true}}},
-       CatalogBytes()(1, 30)("m")(4, 1)("t")(4, 1)("g")(8, 9)(1, 1)}};
+       CatalogBytes()(1, 30)("m")(4, 1)("t")(4, 1)("g")(8, 9)(1, 1)},
+      {command::SetPolicy{{settings, {NodeId(3)}, {{NodeId(2), settings}}}},
+       CatalogBytes()(1, 31)(4, 1)("k")("v")(4, 1)(4, 3)(4, 1)(4, 2)(4, 1)("k")("v")},
+      {command::Fenced<command::SetPolicy>{Fence(9), {}}, CatalogBytes()(1, 32)(8, 9)(4, 0)(4, 0)(4, 0)}};
   ASSERT_EQ(commands.size(), std::variant_size_v<CatalogCommand>) << "each command needs a row here";
   check_formats(commands);
 }
@@ -575,10 +578,11 @@ TEST(Catalog, every_combination_of_its_parts_survives_a_checkpoint) {
       command::SetQuota{{.named = QuotaEntity::kUser}, {{"producer_byte_rate", 1.0}}},
       command::SetUserOfLevel4{{.name = "bob", .groups = {"ops"}}},
       command::SetLogouts{"carol", {.sessions = {5}}},
-      command::SetDraining{{NodeId(4)}}};
+      command::SetDraining{{NodeId(4)}},
+      command::SetPolicy{{.base = {{"topics.retention_ms", "-1"}}, .awaited = {NodeId(4)}}}};
   const auto contents = [](const Catalog& of) {
     return std::tuple(of.partition_count(), of.nodes(), of.leader_preferences(), of.settings(), of.groups(),
-                      of.users(), of.all_acls(), of.quotas(), of.logouts(), of.draining());
+                      of.users(), of.all_acls(), of.quotas(), of.logouts(), of.draining(), of.policy());
   };
   for (std::uint32_t chosen = 0; chosen < 1U << parts.size(); ++chosen) {
     Catalog catalog;

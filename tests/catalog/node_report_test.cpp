@@ -27,7 +27,8 @@ NodeReport example_report() {
       .catalog_term = Term(6),
       .file_factor = 3,
       .lease = LeaseState::held,
-      .catalog_fence = Fence(5)};
+      .catalog_fence = Fence(5),
+      .file_values = settings::Overrides{{"k", "v"}}};
 }
 
 TEST(NodeReport, has_the_documented_bytes) {
@@ -37,13 +38,13 @@ TEST(NodeReport, has_the_documented_bytes) {
             "010000000200000000000000090000000000000000100000000000000100000002000000050000000000000011"
             "00000000000000010000000300000009000000000000000101000000030000000c00000000000000"
             "0800000001000000010d00000000000000060000000000000003"
-            "0105000000000000000400000000000000");
+            "0105000000000000000101000000010000006b01000000760400000000000000");
   EXPECT_EQ(decode_node_report(bytes), example_report());
 }
 
 TEST(NodeReport, ignores_appended_fields_and_rejects_missing_ones) {
   std::vector<std::byte> bytes = encode_node_report(example_report());
-  const std::size_t of_level_4 = bytes.size() - 17;
+  const std::size_t of_level_4 = bytes.size() - 32;
   for (std::size_t size = 0; size < bytes.size(); ++size)
     EXPECT_EQ(decode_node_report(ByteView(bytes).first(size)).has_value(), size == of_level_4) << size;
   bytes.push_back(std::byte{1});

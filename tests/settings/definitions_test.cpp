@@ -6,6 +6,7 @@
 
 #include "esc/migration/setting_names.h"
 #include "esc/settings/change.h"
+#include "esc/settings/policy.h"
 #include "esc/settings/resolve.h"
 #include "esc/settings/value.h"
 
@@ -54,13 +55,16 @@ Names node_keys_with(bool Definition::* property) {
 
 TEST(Definitions, mark_the_settings_that_protect_data) {
   EXPECT_EQ(node_keys_with(&Definition::decides_access),
-            (Names{"kafka.authorization", "kafka.when_isolated"}));
+            (Names{"kafka.authorization", "kafka.when_isolated", "kafka.administrators", "audit.log",
+                   "audit.topic", "peer.tls"}));
   EXPECT_EQ(node_keys_with(&Definition::decides_cleanup),
             (Names{"log.cleanup.policy", "log.retention.ms", "log.retention.bytes",
-                   "log.cleaner.delete.retention.ms", "log.cleaner.min.compaction.lag.ms"}));
+                   "log.cleaner.delete.retention.ms", "log.cleaner.min.compaction.lag.ms",
+                   "tuning.consumer_groups.offsets_retention_ms", "tuning.transactions.id_expiration_ms",
+                   "tuning.transactions.state_bytes_max"}));
   for (const NodeKey& key : node_keys()) {
-    EXPECT_TRUE(!key.decides_access || (key.rejects_node_value && key.survives_replacement)) << key.name;
-    EXPECT_TRUE(!key.rejects_node_value || key.scope == Scope::cluster) << key.name;
+    EXPECT_TRUE(!key.decides_access || (key.scope == Scope::cluster && key.survives_replacement)) << key.name;
+    EXPECT_TRUE(!key.decides_cleanup || is_policy(key)) << key.name;
   }
 }
 
@@ -107,6 +111,7 @@ TEST(NodeSettings, the_described_value_is_the_effective_value) {
   check_sources(*find_node_key("log.retention.ms"), {"-1", "1000", "604800000"});
   check_sources(*find_node_key("log.level"), {"error", "info", "debug"});
   check_sources(*find_node_key("kafka.rights"), {"off", "observe", "on"});
+  check_sources(*find_node_key("peer.tls"), {"off", "prefer", "require"});
 }
 
 TEST(NodeSettings, a_dynamic_value_does_not_weaken_the_authorization_of_the_file) {

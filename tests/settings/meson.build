@@ -1,1 +1,1 @@
-test_sources = files('definitions_test.cpp', 'topic_settings_test.cpp')
+test_sources = files('definitions_test.cpp', 'policy_test.cpp', 'topic_settings_test.cpp')

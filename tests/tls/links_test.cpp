@@ -90,9 +90,10 @@ struct Case {
 
 TEST(LinksOverTls, nodes_find_each_other_whatever_they_prefer) {
   using enum LinkPolicy;
-  for (const Case& each : {Case{off, off, false}, Case{off, prefer, false}, Case{prefer, off, true},
-                           Case{prefer, prefer, true}, Case{require, off, true}, Case{require, require, true},
-                           Case{prefer, std::nullopt, false}, Case{std::nullopt, prefer, false}}) {
+  for (const Case& each :
+       {Case{off, off, false}, Case{off, prefer, false}, Case{prefer, off, true}, Case{prefer, prefer, true},
+        Case{require, off, true}, Case{require, require, true}, Case{off, require, true},
+        Case{prefer, std::nullopt, false}, Case{std::nullopt, prefer, false}}) {
     sim::SimClock clock;
     sim::Network network(clock, Prng(3), {.split_one_in = 2});
     LinkedNode low(clock, network, 1, each.dialler);

@@ -189,6 +189,41 @@ TEST_F(TlsTransportTest, a_plain_node_is_not_heard_where_tls_is_required) {
   EXPECT_TRUE(caller->closed);
 }
 
+TEST_F(TlsTransportTest, a_plain_node_uses_tls_for_its_second_attempt_where_tls_is_required) {
+  link({.secret = "sesame"}, {.policy = LinkPolicy::require, .secret = "sesame"}, "hello");
+  EXPECT_EQ(caller->heard, "") << "the owner does not get the alert";
+  LinkOwner second(near->transport);
+  second.id = *near->transport.connect(sim::address_of(2), kPeerPort, second, 0);
+  clock.run_for(kSecond);
+  ASSERT_TRUE(second.connected);
+  EXPECT_TRUE(near->transport.is_encrypted(second.id));
+  second.send({"question"});
+  clock.run_for(kSecond);
+  EXPECT_EQ(callee().heard, "question");
+  near->transport.close(second.id);
+  clock.run_for(kSecond);
+}
+
+TEST_F(TlsTransportTest, a_stricter_policy_closes_a_plaintext_link) {
+  link({.secret = "sesame"}, {.policy = LinkPolicy::prefer, .secret = "sesame"});
+  caller->send({"question"});
+  clock.run_for(kSecond);
+  far->transport.set_policy(LinkPolicy::prefer);
+  far->transport.set_policy(LinkPolicy::off);
+  clock.run_for(kSecond);
+  EXPECT_FALSE(caller->closed || callee().closed) << "neither policy was stricter";
+  far->transport.set_policy(LinkPolicy::require);
+  clock.run_for(kSecond);
+  EXPECT_TRUE(caller->closed && callee().closed);
+}
+
+TEST_F(TlsTransportTest, a_stricter_policy_keeps_an_encrypted_link) {
+  link({.policy = LinkPolicy::prefer, .secret = "sesame"}, {.secret = "sesame"});
+  near->transport.set_policy(LinkPolicy::require);
+  far->transport.set_policy(LinkPolicy::require);
+  expect_talk(callee());
+}
+
 TEST_F(TlsTransportTest, another_secret_ends_the_link_and_nobody_speaks_plainly_for_that) {
   link({.policy = LinkPolicy::prefer, .secret = "sesame"}, {.policy = LinkPolicy::prefer, .secret = "other"});
   EXPECT_FALSE(caller->connected);

@@ -358,6 +358,18 @@ TEST_F(Coordinating, idle_ids_go_by_age_and_by_size_but_no_open_one) {
   EXPECT_EQ(state(), "Ongoing");
 }
 
+TEST_F(Coordinating, an_idle_id_expires_only_with_permission_and_by_the_newest_options) {
+  (void)call(init());
+  tick(6 * kSecond);
+  options.id_expiration_ms = 5'000;
+  coordinator->set_options(options);
+  coordinator->tick(now / kMillisecond, /*may_expire=*/false);
+  commit();
+  EXPECT_NE(coordinator->state().find("id"), nullptr);
+  tick(kSecond);
+  EXPECT_EQ(coordinator->state().find("id"), nullptr);
+}
+
 TEST_F(Coordinating, a_new_id_that_waits_for_room_counts_as_a_rejection) {
   options.state_bytes_max = 1;
   elect();
