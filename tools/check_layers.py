@@ -83,7 +83,7 @@ MODULE_BANS = {
 }
 # The only other modules that these may include, although more are in lower layers.
 MAY_INCLUDE = {
-    "settings": {"migration", "base", "wire", "dedup"},
+    "settings": {"migration", "base", "wire", "dedup", "auth"},
     "catalog": {"base", "auth", "wire", "settings"},
     "replica": {"base", "obs", "migration", "raft", "wire", "logfmt", "dedup", "flight", "io", "wal", "store", "peer", "txn"},
     "controller": {"base", "obs", "raft", "wire", "catalog", "io", "peer", "replica"},

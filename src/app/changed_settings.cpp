@@ -8,7 +8,7 @@
 #include "esc/base/quantity.h"
 #include "esc/client/blocking_client.h"
 #include "esc/migration/setting_names.h"
-#include "esc/settings/key.h"
+#include "esc/settings/policy.h"
 #include "esc/wire/api/describe_configs.h"
 #include "own_address.h"
 
@@ -63,12 +63,16 @@ Result<std::vector<ChangedSetting>> ask_at(const std::string& address, const Con
   for (const auto& setting : results[0].configs) {
     const settings::Definition* const key =
         settings::find_node_key(migration::stored_setting_name(setting.name));
-    if (setting.config_source > kChangedMax || key == nullptr || key->file_key.empty() || !setting.value)
+    const bool is_dynamic = setting.config_source <= kChangedMax;
+    if (key == nullptr || key->file_key.empty() || !setting.value || (!is_dynamic && !has_base_value(*key)))
       continue;
     // A fraction of milliseconds becomes the file's microseconds.
     std::string value(*setting.value);
     if (key->type.kind == settings::Kind::real) value = std::to_string(parse_milliseconds(value).value_or(0));
-    changed.push_back({.key = std::string(key->file_key), .name = std::string(key->name), .value = value});
+    changed.push_back({.key = std::string(key->file_key),
+                       .name = std::string(key->name),
+                       .value = value,
+                       .is_dynamic = is_dynamic});
   }
   return changed;
 }

@@ -104,6 +104,7 @@ std::string accepted_values(const ConfigKey& key) {
 }
 
 Status set_key(Config& config, const ConfigKey& key, const RawValue& value) {
+  config.written_keys.push_back(key.name);
   switch (key.type.kind) {
     case Kind::count:
     case Kind::size:

@@ -175,10 +175,7 @@ ConfigKeys kafka_keys() {
                 "principal_rules, which have the same meaning as in [kafka]. On the command line, write "
                 "/tls, /require_authentication, and /KEY=\"VALUE\" for the other keys."),
       dynamic_key("kafka.authorization"),
-      ConfigKey(ESC_KEY(kafka.administrators), kText,
-                "User groups whose members are administrators, separated by semicolons: Group:ops;Group:sre. "
-                "Use the same value on all nodes.",
-                {.scope = kClusterScope, .kafka_names = {"super.users"}}),
+      dynamic_key("kafka.administrators"),
   };
 }
 
@@ -215,15 +212,8 @@ ConfigKeys audit_and_mirror_keys() {
       ConfigKey(ESC_KEY(oauth.session_ms), millis_in(1000, 12 * 3'600'000),
                 "Lifetime of a console session after single sign-on. Changes to the user at the issuer apply "
                 "at the next login."),
-      ConfigKey(ESC_KEY(audit.log), kBoolean,
-                "Write audit records to the server log, regardless of log.level. They cover authentication, "
-                "denied requests, and changes to users, ACLs, settings and topics, with the principal and "
-                "the client address.",
-                {.scope = kClusterScope}),
-      ConfigKey(ESC_KEY(audit.topic), kBoolean,
-                "Also write audit records to the topic __audit, which is read-only for clients. This key "
-                "implies audit.log. Set it on every node.",
-                {.scope = kClusterScope}),
+      dynamic_key("audit.log"),
+      dynamic_key("audit.topic"),
       ConfigKey(ESC_KEY(mirror.credentials_dir), kText,
                 "Directory of the Kafka properties files with which mirrors authenticate to their sources. "
                 "esctl mirror create --credentials NAME selects NAME.properties, which the node reads for "
@@ -237,11 +227,7 @@ ConfigKeys peer_and_http_keys() {
                 kAddress,
                 "Listen address for other nodes, behind NAT or a proxy. If empty, the node listens on its "
                 "peer address in cluster.nodes."),
-      ConfigKey(ESC_KEY(peer.tls), one_of(kPolicyChoices),
-                "TLS between the nodes, based on the cluster secret. With prefer, the node uses TLS if the "
-                "other node supports it. With require, it rejects unencrypted connections. Set prefer on all "
-                "nodes first, then require.",
-                {.scope = kClusterScope}),
+      dynamic_key("peer.tls"),
       ConfigKey("admin.listen", {.text = admin_listen, .set_text = set_admin_listen}, kAddress,
                 "HTTP address of the console, the REST API, /metrics, /livez and /readyz. An empty value "
                 "disables HTTP. The node selects a free port if the port is 0, or if this key is unset and "
@@ -296,10 +282,8 @@ ConfigKeys server_log_keys() {
 
 ConfigKey dynamic_key(std::string_view path) {
   const auto* const of_node = settings::find_overriding_key(path);
-  const auto of_group = std::ranges::find(settings::group_keys(), path, &settings::Definition::file_key);
-  ESC_ASSERT(of_node != nullptr || of_group != settings::group_keys().end());
-  ConfigKey key = of_node != nullptr ? key_within(&Config::dynamic, *of_node, path)
-                                     : key_within(&Config::group_defaults, *of_group, path);
+  ESC_ASSERT(of_node != nullptr);
+  ConfigKey key = key_within(&Config::dynamic, *of_node, path);
   key.type = key.file_type.value_or(key.type);
   return key;
 }

@@ -188,11 +188,17 @@ std::string format_config(const Config& config, const std::vector<ChangedSetting
     const std::string_view name = key.name.substr(parent.empty() ? 0 : dot + 1);
     text += fmt::format("# {}\n# Accepts {}.\n", help_in_file(key), accepted_values(key));
     const auto setting = std::ranges::find(changed, key.name, &ChangedSetting::key);
-    if (setting != changed.end())
+    const bool is_dynamic = setting != changed.end() && setting->is_dynamic;
+    // A written value may be an edit that waits for a restart.
+    const bool shows_own = !is_dynamic && std::ranges::contains(config.written_keys, key.name);
+    if (is_dynamic) {
       text += fmt::format(
           "# Overridden by a dynamic setting (see esctl config show {}); the static value is {}.\n",
           setting->name, print_key(config, key));
-    text += fmt::format("{} = {}\n", name, print_key(held, key));
+    } else if (print_key(held, key) != print_key(config, key)) {
+      text += fmt::format("# The running node has {}.\n", print_key(held, key));
+    }
+    text += fmt::format("{} = {}\n", name, print_key(shows_own ? config : held, key));
   }
   return text;
 }

@@ -1,7 +1,6 @@
 // What the tables of configuration keys share.
 #pragma once
 
-#include <array>
 #include <initializer_list>
 #include <vector>
 
@@ -22,9 +21,6 @@ using settings::millis_in;
 using settings::one_of;
 
 using ConfigKeys = std::vector<ConfigKey>;
-
-inline constexpr settings::Scope kClusterScope = settings::Scope::cluster;
-inline constexpr std::array<std::string_view, 3> kPolicyChoices = {"off", "prefer", "require"};
 
 // Returns a key that the module `settings` defines, because a dynamic setting can override it.
 [[nodiscard]] ConfigKey dynamic_key(std::string_view path);

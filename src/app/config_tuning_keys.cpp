@@ -5,6 +5,7 @@
 namespace esc::app {
 namespace {
 
+constexpr std::array<std::string_view, 3> kPinChoices = {"off", "prefer", "require"};
 constexpr std::array<std::string_view, 3> kIdleChoices = {"park", "adaptive", "spin"};
 constexpr std::array<std::string_view, 3> kIoChoices = {"auto", "io_uring", "epoll"};
 constexpr std::array<std::string_view, 2> kOffOrAuto = {"off", "auto"};
@@ -24,7 +25,7 @@ ConfigKeys core_keys() {
       ConfigKey(ESC_KEY(tuning.cores), count_in(0, topo::kCoresMax),
                 "Number of data cores (worker threads). With 0, the node chooses it; see escd --print-plan.",
                 {.kafka_names = {"num.io.threads", "num.network.threads"}}),
-      ConfigKey(ESC_KEY(tuning.pin), one_of(kPolicyChoices),
+      ConfigKey(ESC_KEY(tuning.pin), one_of(kPinChoices),
                 "Pin each data core to its own CPU. If there are too few CPUs, the node runs unpinned "
                 "(prefer) or fails to start (require)."),
       ConfigKey(ESC_KEY(tuning.idle), one_of(kIdleChoices),
@@ -149,41 +150,18 @@ ConfigKeys replication_keys() {
 
 ConfigKeys coordinator_keys() {
   return {
-      ConfigKey(ESC_KEY(tuning.consumer_groups.initial_rebalance_delay_ms), millis_in(0, 300'000),
-                "Delay of an empty consumer group's first rebalance, so that more members can join.",
-                {.scope = kClusterScope, .kafka_names = {"group.initial.rebalance.delay.ms"}}),
-      ConfigKey(ESC_KEY(tuning.consumer_groups.session_timeout_min_ms), millis_in(1, 1'800'000),
-                "Minimum session timeout that a consumer may request.",
-                {.scope = kClusterScope, .kafka_names = {"group.min.session.timeout.ms"}}),
-      ConfigKey(ESC_KEY(tuning.consumer_groups.session_timeout_max_ms), millis_in(1'000, 86'400'000),
-                "Maximum session timeout that a consumer may request.",
-                {.scope = kClusterScope, .kafka_names = {"group.max.session.timeout.ms"}}),
+      dynamic_key("tuning.consumer_groups.initial_rebalance_delay_ms"),
+      dynamic_key("tuning.consumer_groups.session_timeout_min_ms"),
+      dynamic_key("tuning.consumer_groups.session_timeout_max_ms"),
       dynamic_key("tuning.consumer_groups.heartbeat_interval_ms"),
       dynamic_key("tuning.consumer_groups.session_timeout_ms"),
-      ConfigKey(ESC_KEY(tuning.consumer_groups.members_max), count_in(1, 100'000),
-                "Maximum number of members in a consumer group.",
-                {.scope = kClusterScope, .kafka_names = {"group.max.size"}}),
-      ConfigKey(ESC_KEY(tuning.consumer_groups.groups_max), count_in(1, 1'000'000),
-                "Maximum number of consumer groups that one Raft group coordinates.",
-                {.scope = kClusterScope}),
-      ConfigKey(ESC_KEY(tuning.consumer_groups.state_bytes_max), bytes_in(kMiB, 128 * kMiB),
-                "Memory limit per Raft group for consumer group members and offsets. Above it, the "
-                "coordinator rejects offset commits.",
-                {.scope = kClusterScope}),
-      ConfigKey(ESC_KEY(tuning.consumer_groups.offsets_retention_ms),
-                millis_in(1'000, settings::kMillisecondsMax),
-                "Retention time of committed offsets after a consumer group becomes empty.",
-                {.scope = kClusterScope, .kafka_names = {"offsets.retention.minutes"}}),
-      ConfigKey(ESC_KEY(tuning.transactions.timeout_max_ms), millis_in(1'000, settings::kInt32Max),
-                "Maximum transaction.timeout.ms that a producer may request.",
-                {.scope = kClusterScope, .kafka_names = {"transaction.max.timeout.ms"}}),
-      ConfigKey(ESC_KEY(tuning.transactions.id_expiration_ms), millis_in(1'000, settings::kMillisecondsMax),
-                "Time after which an unused transactional id expires.",
-                {.scope = kClusterScope, .kafka_names = {"transactional.id.expiration.ms"}}),
-      ConfigKey(ESC_KEY(tuning.transactions.state_bytes_max), bytes_in(64 * kKiB, 64 * kMiB),
-                "Memory limit per Raft group for transactional ids. Above it, the coordinator evicts idle "
-                "ids, oldest first.",
-                {.scope = kClusterScope}),
+      dynamic_key("tuning.consumer_groups.members_max"),
+      dynamic_key("tuning.consumer_groups.groups_max"),
+      dynamic_key("tuning.consumer_groups.state_bytes_max"),
+      dynamic_key("tuning.consumer_groups.offsets_retention_ms"),
+      dynamic_key("tuning.transactions.timeout_max_ms"),
+      dynamic_key("tuning.transactions.id_expiration_ms"),
+      dynamic_key("tuning.transactions.state_bytes_max"),
   };
 }
 

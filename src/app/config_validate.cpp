@@ -10,7 +10,6 @@
 #include "config_oauth.h"
 #include "config_value.h"
 #include "esc/app/config.h"
-#include "esc/auth/user_group.h"
 #include "esc/base/bytes.h"
 #include "esc/io/own_addresses.h"
 #include "own_address.h"
@@ -52,13 +51,6 @@ void check_node(const Config& config, Problems& problems) {
   check_listeners(config, problems);
   if (config.node.cluster_id.size() > 64) {
     problems.push_back("node.cluster_id is longer than 64 characters");
-  }
-}
-
-void check_administrators(const KafkaConfig& kafka, Problems& problems) {
-  if (const auto groups = auth::parse_group_principals(kafka.administrators); !groups) {
-    problems.push_back("kafka.administrators: " + groups.error().message +
-                       ". For a single user, run esctl user alter NAME --administrator");
   }
 }
 
@@ -211,14 +203,13 @@ Status validate(const Config& config) {
   Problems problems;
   check_node(config, problems);
   check_oauth(config.oauth, problems);
-  check_administrators(config.kafka, problems);
   check_cores(config.tuning, problems);
   check_memory(config.tuning, problems);
   check_log(config.tuning, problems);
   check_messages(config, problems);
   check_datagram_path(config.tuning.net, problems);
   check_raft(config.tuning.raft, problems);
-  check_consumer_groups(config.group_defaults.times, problems);
+  check_consumer_groups(config.dynamic.group_defaults.times, problems);
   if (problems.empty()) return {};
   return fail(Errc::invalid_argument, fmt::format("{}", fmt::join(problems, "\n")));
 }

@@ -9,7 +9,6 @@
 #include "capacity.h"
 #include "config_key.h"
 #include "datagram_path.h"
-#include "esc/auth/user_group.h"
 #include "esc/base/random_bytes.h"
 #include "esc/base/text.h"
 #include "esc/host/descriptors.h"
@@ -33,35 +32,6 @@ shard::Idle to_idle(topo::IdleStrategy strategy) {
     case topo::IdleStrategy::spin: return shard::Idle::spin;
   }
   ESC_UNREACHABLE("idle strategy");
-}
-
-coord::Options coordinator_options(const Config& config) {
-  const TuningConfig& tuning = config.tuning;
-  const ConsumerGroupTuning& groups = tuning.consumer_groups;
-  coord::Options options;
-  options.initial_rebalance_delay = Nanos{groups.initial_rebalance_delay_ms} * kMillisecond;
-  options.session_timeout_ms_min = static_cast<std::int32_t>(groups.session_timeout_min_ms);
-  options.session_timeout_ms_max = static_cast<std::int32_t>(groups.session_timeout_max_ms);
-  options.consumer_times = config.group_defaults.times;
-  options.group_members_max = groups.members_max;
-  options.groups_max = groups.groups_max;
-  options.state_bytes_max = groups.state_bytes_max;
-  options.offsets_retention_ms = groups.offsets_retention_ms;
-  // A command must fit into a frame together with headers and padding.
-  options.command_bytes_max = std::min(options.command_bytes_max, tuning.batch.frame_bytes_max / 2);
-  return options;
-}
-
-txn::Options transaction_options(const TransactionTuning& tuning) {
-  txn::Options options;
-  options.timeout_max_ms = static_cast<std::int32_t>(tuning.timeout_max_ms);
-  options.id_expiration_ms = tuning.id_expiration_ms;
-  options.state_bytes_max = tuning.state_bytes_max;
-  return options;
-}
-
-std::vector<std::string> administrator_groups(const Config& config) {
-  return auth::parse_group_principals(config.kafka.administrators).value_or(std::vector<std::string>());
 }
 
 std::vector<settings::FileSetting> file_settings(const Config& config) {
@@ -142,9 +112,6 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   for (const ListenerConfig& listener : config.kafka.listeners)
     broker.more_listeners.push_back(more_listener(listener, config.node.id));
   broker.listener_rules = listener_rules(config);
-  broker.administrator_groups = administrator_groups(config);
-  broker.audit = config.audit.log || config.audit.topic;
-  broker.audit_topic = config.audit.topic;
   broker.principal_mappings = principal_mappings(config);
   broker.groups = identity.groups;
   broker.later_groups = identity.later_groups;
@@ -158,8 +125,9 @@ broker::BrokerOptions broker_options(const Config& config, const NodeIdentity& i
   broker.request_pool_bytes = tuning.memory.request_bytes;
   broker.response_pool_bytes = tuning.memory.fetch_bytes;
   broker.receive_buffers = tuning.memory.receive_buffer_count;
-  broker.groups_options = coordinator_options(config);
-  broker.transactions = transaction_options(tuning.transactions);
+  // A command must fit into a frame together with headers and padding.
+  broker.group_command_bytes_max = std::min(broker.group_command_bytes_max, tuning.batch.frame_bytes_max / 2);
+  broker.written_keys = config.written_keys;
   broker.file_settings = file_settings(config);
   return broker;
 }
@@ -228,7 +196,6 @@ shard::ShardOptions shard_options(const Config& config, const NodeIdentity& iden
 
   options.cluster_secret = config.cluster.secret;
   options.previous_cluster_secret = config.cluster.previous_secret;
-  options.peer_tls = config.peer.tls;
   if (const auto listen = peer_listen_address(config)) {
     options.peer_listen_host = listening_host(listen->host);
     options.peer_listen_port = listen->port;
@@ -259,7 +226,6 @@ http::SiteOptions site_options(const Config& config, const NodeIdentity& identit
   options.tls = config.admin.tls;
   options.kafka_tls = config.kafka.tls;
   options.advertised_address = to_string(advertised_address(config));
-  options.administrator_groups = administrator_groups(config);
   options.sso_session_ms = config.oauth.session_ms;
   return options;
 }

@@ -125,6 +125,7 @@ void Node::on_progress() {
     manager_.notify("READY=1");
   }
   if (port != 0) report_whether_serving(port);
+  parts_.report_open_addresses();
   parts_.directory->save_authorization_state(control_.authorization_enforced.load(std::memory_order_relaxed));
 }
 

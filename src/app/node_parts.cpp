@@ -261,12 +261,11 @@ void NodeParts::report_new_data(const NodeIdentity& identity) {
         "data_dir"}});
 }
 
-void NodeParts::report_open_addresses(const NodeIdentity& identity) {
-  const std::vector<std::string> open = open_addresses(config);
-  registry.scope({{"cluster", identity.cluster_id}})
-      .gauge("esc_open_addresses",
-             "Number of addresses on which remote clients have access without authentication.")
-      .set(static_cast<std::int64_t>(open.size()));
+void NodeParts::report_open_addresses() {
+  const bool enforced = control.authorization_enforced.load(std::memory_order_relaxed);
+  if (std::exchange(reported_enforcement_, enforced) == enforced) return;
+  const std::vector<std::string> open = enforced ? std::vector<std::string>() : open_addresses(config);
+  open_address_count_->set(std::ssize(open));
   if (open.empty()) return;
   std::string all;
   for (const std::string& address : open) all += (all.empty() ? "" : ", ") + address;
@@ -305,7 +304,11 @@ Status NodeParts::open() {
                                            directory->authorization_was_enforced(),
                                        std::memory_order_relaxed);
   log_warnings();
-  report_open_addresses(identity);
+  open_address_count_ =
+      &registry.scope({{"cluster", identity.cluster_id}})
+           .gauge("esc_open_addresses",
+                  "Number of addresses on which remote clients have access without authentication.");
+  report_open_addresses();
   if (Status status = read_certificates(identity); !status) return status;
   if (Status status = start_issuers(identity); !status) return status;
   start_mirrors();

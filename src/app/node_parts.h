@@ -51,6 +51,8 @@ struct NodeParts {
   void monitor_host(const topo::Topology& topology);
   // Writes the log line `ready`. `port` is that of kafka.listen.
   void log_ready(std::uint32_t port) const;
+  // Updates the warning and the metric if ACL enforcement has changed. Requires open().
+  void report_open_addresses();
   // Destroys the shards and their loops. Requires that the shards have stopped.
   void close_cores();
 
@@ -85,7 +87,6 @@ struct NodeParts {
  private:
   void report_new_data(const NodeIdentity& identity);
   void log_warnings();
-  void report_open_addresses(const NodeIdentity& identity);
   [[nodiscard]] Status read_certificates(const NodeIdentity& identity);
   [[nodiscard]] Status start_issuers(const NodeIdentity& identity);
   [[nodiscard]] Status start_monitoring(const NodeIdentity& identity);
@@ -98,6 +99,9 @@ struct NodeParts {
   // bound.
   [[nodiscard]] std::string kafka_address() const;
   [[nodiscard]] bool requires_authentication() const;
+
+  obs::Gauge* open_address_count_ = nullptr;
+  std::optional<bool> reported_enforcement_;
 };
 
 }  // namespace esc::app

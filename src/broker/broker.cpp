@@ -118,6 +118,10 @@ controller::BalanceStatus Broker::balance_status() const {
   return controller_ == nullptr ? controller::BalanceStatus() : controller_->balance_status();
 }
 
+std::vector<std::string> Broker::policy_differences() const {
+  return controller_ == nullptr ? std::vector<std::string>() : controller_->policy_differences();
+}
+
 const catalog::NodeReport* Broker::report_of(NodeId node) const {
   return report_exchange_->reports().of(node);
 }

@@ -50,6 +50,13 @@ bool every_group_led(const CoreContext& context) {
   return true;
 }
 
+bool has_stored_own_file(const CoreContext& context) {
+  const catalog::FileValues& files = context.cluster().catalog().policy().files;
+  const auto own = files.find(context.options().node);
+  return context.cluster().level() < kLevelOfPolicy ||
+         (own != files.end() && own->second == context.file_values());
+}
+
 bool initial_level_pending(const Broker& broker) {
   return broker.controller() != nullptr && broker.controller()->initial_level_pending();
 }
@@ -100,7 +107,8 @@ bool controller_ready(Broker& broker, Nanos now) {
   if (!follower.ready()) return false;
   const bool settled = every_group_led(broker.context()) && broker.context().cluster().current() &&
                        !initial_level_pending(broker);
-  return is_single(broker.context()) || settled || now - follower.started_at() >= kFirstLeaderTimeout;
+  return (is_single(broker.context()) ? has_stored_own_file(broker.context()) : settled) ||
+         now - follower.started_at() >= kFirstLeaderTimeout;
 }
 
 }  // namespace esc::broker

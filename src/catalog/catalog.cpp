@@ -12,7 +12,7 @@ namespace {
 // Each version of the saved catalog extends the previous one. Version 2 adds nodes. Version 3 adds
 // leader preferences, the Raft group count and dynamic settings. Version 4 adds users, ACLs and quotas.
 // Version 5 adds credential origins, user groups, logouts, placements, draining nodes, mirrors and a split.
-// Version 6 adds the fence and the deleted topics. save() writes version 5 unless it needs version 6.
+// Version 6 adds the fence, the deleted topics and the policy. save() writes it only if it needs to.
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::uint32_t kStateVersionWithNodes = 2;
 constexpr std::uint32_t kStateVersionOfLevel2 = 3;
@@ -101,6 +101,10 @@ CatalogChange Catalog::apply_change(command::SetOverrides command) {
 CatalogChange Catalog::apply_change(command::SetNodes command) {
   nodes_ = std::move(command.nodes);
   std::erase_if(draining_, [this](NodeId node) { return !nodes_.stays(node); });
+  for (const NodeId node : nodes_.removed) {
+    policy_.files.erase(node);
+    std::erase(policy_.awaited, node);
+  }
   return {.nodes = true};
 }
 
@@ -329,6 +333,13 @@ CatalogChange Catalog::apply_change(const command::ForgetTopics& command) {
   return {};
 }
 
+CatalogChange Catalog::apply_change(command::SetPolicy command) {
+  command.policy.files.merge(policy_.files);
+  policy_ = std::move(command.policy);
+  policy_index_ = applied_;
+  return {.node_settings = true};
+}
+
 void Catalog::add(DeletedTopic deleted) {
   deleted_names_.emplace(deleted.id, deleted.name);
   std::string name = deleted.name;
@@ -411,7 +422,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
   for (const auto& [id, source] : sources) {
     if (source.hold != PromotionHold()) holds.emplace_back(id, source.hold);
   }
-  const bool of_level_5 = fence_ != Fence(0) || !holds.empty();
+  const bool of_level_5 = fence_ != Fence(0) || !holds.empty() || has_policy();
   writer.number(of_level_5 ? kStateVersionOfLevel5 : kStateVersionOfLevel4);
   write_fields(writer, applied_, next_partition_id_);
   writer.number(static_cast<std::uint32_t>(topics_.size()));
@@ -432,7 +443,7 @@ void Catalog::save(std::vector<std::byte>& out) const {
     write_fields(writer, fence_);
     writer.number(static_cast<std::uint32_t>(deleted_.size()));
     for (const auto& [name, deleted] : deleted_) write_fields(writer, deleted);
-    write_fields(writer, holds);
+    write_fields(writer, holds, policy_index_, policy_);
   }
   if (split_) write_fields(writer, *split_);
 }
@@ -464,6 +475,7 @@ Status Catalog::load(ByteView state) {
     for (const auto& [id, hold] : read_fields<std::vector<std::pair<TopicId, PromotionHold>>>(reader)) {
       if (Topic* const topic = known(id)) topic->source.hold = hold;
     }
+    read_into(reader, policy_index_, policy_);
   }
   if (version >= kStateVersionOfLevel4 && !reader.at_end()) split_ = read_fields<Split>(reader);
   if (!reader.at_end()) return fail(Errc::corruption, "the metadata in the checkpoint cannot be decoded");

@@ -17,7 +17,7 @@ bool is_well_formed(const LedGroup& led) {
 }  // namespace
 
 std::vector<std::byte> encode_node_report(const NodeReport& report) {
-  auto bytes = encode_fields(report, report.lease, report.catalog_fence);
+  auto bytes = encode_fields(report, report.lease, report.catalog_fence, report.file_values);
   ByteWriter writer(bytes);
   for (const ReportedReplica& replica : report.replicas) write_fields(writer, replica.fence);
   return bytes;
@@ -27,7 +27,7 @@ std::optional<NodeReport> decode_node_report(ByteView bytes) {
   ByteReader reader(bytes);
   auto report = read_fields<NodeReport>(reader);
   if (!reader.at_end()) {
-    read_into(reader, report.lease, report.catalog_fence);
+    read_into(reader, report.lease, report.catalog_fence, report.file_values);
     for (ReportedReplica& replica : report.replicas) replica.fence = read_fields<Fence>(reader);
   }
   if (reader.failed() || !std::ranges::all_of(report.led, is_well_formed)) return std::nullopt;

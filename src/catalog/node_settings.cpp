@@ -24,9 +24,11 @@ Status check_against_file(const NodeOptions& of_file, std::string_view name, std
   const settings::NodeKey* const key = settings::find_node_key(name);
   if (key == nullptr || !is_below_file(of_file, *key, value)) return {};
   return fail(Errc::invalid_argument,
-              "the configuration file of node " + std::to_string(of_file.node.value()) + " has " +
-                  std::string(key->file_key) + " = \"" + value_of<settings::NodeSettings>(*key, of_file) +
-                  "\", and a dynamic setting can only be stricter: change the file and restart the node");
+              "the configuration files have set " + std::string(key->file_key) + " to " +
+                  value_of<settings::NodeSettings>(*key, of_file) + " on node " +
+                  std::to_string(of_file.node.value()) +
+                  ", and a dynamic setting can only be stricter: write the new value into the file of every "
+                  "node, and restart the nodes");
 }
 
 SettingsOwner settings_owner(NodeId node) {
@@ -37,9 +39,9 @@ settings::DynamicSettings dynamic_settings(const Catalog& catalog, NodeId node) 
   return {catalog.settings_of(settings_owner(node)), catalog.settings_of(settings_of_all_nodes())};
 }
 
-settings::GroupSettings group_settings(const Catalog& catalog, ConsumerTimes of_file,
+settings::GroupSettings group_settings(const Catalog& catalog, const NodeOptions& options,
                                        std::string_view group) {
-  return resolve(settings::GroupSettings{.times = of_file},
+  return resolve(options.group_defaults,
                  catalog.settings_of({.type = kResourceGroup, .name = std::string(group)}));
 }
 

@@ -19,6 +19,7 @@
 #include "esc/catalog/topic_name.h"
 #include "esc/catalog/user_change.h"
 #include "esc/settings/change.h"
+#include "esc/settings/policy.h"
 #include "esc/settings/value.h"
 #include "mirror_rules.h"
 #include "new_partitions.h"
@@ -301,9 +302,14 @@ std::string node_value_problem(const ValidationContext& context, const Catalog& 
                                const SettingsOwner& owner, std::string_view key, std::string_view wanted) {
   if (const Status status = check_against_file(context.file_options, key, wanted); !status)
     return status.error().message;
-  if (const auto* const known = settings::find_node_key(key);
-      known->rejects_node_value && !owner.name.empty())
-    return std::string(known->name) + std::string(kClusterWide);
+  const settings::NodeKey& known = *settings::find_node_key(key);
+  if (is_policy(known) && !owner.name.empty()) return std::string(known.name) + std::string(kClusterWide);
+  if (context.level < known.dynamic_since) {
+    return std::string(known.name) +
+           " cannot be changed dynamically until you run esctl cluster upgrade "
+           "--finalize; set " +
+           std::string(known.file_key) + " in the configuration files and restart the nodes";
+  }
   const NodeOptions& options = context.options;
   const auto may_authenticate = [&options](const auto& named) {
     const User& user = named.second;
@@ -348,7 +354,7 @@ Validated Validator::operator()(const ConfigureOwner& admin_request) const {
                     "at most " + std::to_string(kSettingsOwnersMax) +
                         " consumer groups and nodes can have dynamic settings; remove unused settings");
   }
-  auto changed = of_group ? settings::change_group({.times = context.consumer_times}, before, wanted.changes,
+  auto changed = of_group ? settings::change_group(context.options.group_defaults, before, wanted.changes,
                                                    wanted.replaces_all)
                           : settings::change_node(context.file_options, context.file_options.file_settings,
                                                   before, wanted.changes, wanted.replaces_all);

@@ -65,7 +65,7 @@ class HealthEvaluator {
                          "To keep them, run esctl mirror promote NAME --force --keep");
     report_moves();
     report_split();
-    report_obstacles();
+    report_controller();
     report_limits();
     report_datagram_paths();
     report_open();
@@ -415,11 +415,13 @@ class HealthEvaluator {
                               " moving: see esctl cluster placement");
   }
 
-  void report_obstacles() {
+  void report_controller() {
     for (const NodeReport& node : nodes_) {
       if (node.status == nullptr) continue;
       for (const wire::String obstacle : node.status->balance_obstacles)
         health_.notes.push_back("balancing is blocked: " + shown(obstacle));
+      for (const wire::String difference : node.status->policy_differences)
+        health_.notes.push_back(shown(difference));
     }
   }
 

@@ -113,6 +113,7 @@ std::uint32_t AdminQueue::do_work(Nanos now, Index known, Preconditions met) {
     if (batch.cursor == 0 && !batch.still_allowed()) batch.reject_outdated();
     if (group_.leading() && (batch.term == Term(0) || batch.term == group_.term())) {
       batch.term = group_.term();
+      if (!met.policy_settled && batch.cursor == 0) return 0;
       if (!met.sized && batch.depends_on_group_count) return 0;
       if (!met.nodes_committed && batch.changes_placements) return 0;
       if (upgrade_.initial_level_pending() || !propose(batch, now)) return 0;
@@ -205,8 +206,7 @@ bool AdminQueue::holds_everywhere(const AdminBatch& batch, Index known) const {
 catalog::ValidationContext AdminQueue::validation_context(const AdminBatch& batch) const {
   return {.options = host_.options,
           .file_options = host_.file_options,
-          .consumer_times = host_.consumer_times,
-          .token_may_administer = host_.token_may_administer,
+          .token_may_administer = host_.accepts_tokens && !host_.options.administrator_groups.empty(),
           .level = group_.level(),
           .now = host_.time(),
           .groups_in_use = catalog::groups_in_use(master_, host_.options, host_.had_leader),

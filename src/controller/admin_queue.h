@@ -29,6 +29,7 @@ class AdminQueue {
   struct Preconditions {
     bool sized = false;            // a new cluster has its Raft groups and its replication factor
     bool nodes_committed = false;  // the result of NodeAdmin::committed()
+    bool policy_settled = false;   // the result of PolicyKeeper::settled()
   };
 
   // `group` is Raft group 0, and `master` is its committed catalog. `leases` tracks the catalog leases

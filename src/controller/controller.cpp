@@ -8,6 +8,7 @@
 #include "lease_granter.h"
 #include "move_tracker.h"
 #include "node_admin.h"
+#include "policy_keeper.h"
 #include "upgrade.h"
 
 namespace esc::controller {
@@ -23,6 +24,7 @@ struct Controller::Parts {
   MoveTracker moves{host, group, committed.state()};
   ForwardedBatches forwarded{host.rpc};
   Fences fences{host, group, committed.state()};
+  PolicyKeeper policy{host, group, committed.state(), fences};
   AdminQueue queue{host, group, committed.state(), upgrade, leases.given(), fences};
   Balancer balancer{host, group, committed.state(), queue};
 };
@@ -39,7 +41,7 @@ std::optional<catalog::Update> Controller::next(std::optional<Index> known) {
 catalog::FeedStatus Controller::status() const {
   const replica::RaftGroup& group = parts_->group;
   return {.leader = group.leader(),
-          .caught_up = group.caught_up() && !initial_level_pending(),
+          .caught_up = group.caught_up() && !initial_level_pending() && !parts_->policy.pending(),
           .newest = committed().applied(),
           .level = group.level(),
           .term = committed().applied() == Index(0) ? Term(0) : group.term()};
@@ -91,10 +93,13 @@ std::uint32_t Controller::do_work(Nanos now, const HostProgress& progress) {
   if (!parts.queue.proposes_placement()) work += parts.nodes.do_work(now, master, progress.applied);
   const bool sized = parts.sizing.advance(now);
   const bool nodes_committed = parts.nodes.committed(master);
-  if (nodes_committed && !initial_level_pending()) parts.balancer.do_work(now, sized);
+  if (nodes_committed && parts.queue.between_batches()) parts.policy.do_work(now);
+  const bool policy_settled = parts.policy.settled();
+  if (nodes_committed && policy_settled && !initial_level_pending()) parts.balancer.do_work(now, sized);
   return work + parts.queue.do_work(now, progress.applied,
                                     {.sized = sized && !parts.balancer.delays_topics(now),
-                                     .nodes_committed = nodes_committed});
+                                     .nodes_committed = nodes_committed,
+                                     .policy_settled = policy_settled});
 }
 
 const catalog::Catalog& Controller::committed() const {
@@ -113,6 +118,10 @@ bool Controller::leading() const {
 
 BalanceStatus Controller::balance_status() const {
   return parts_->balancer.status();
+}
+
+std::vector<std::string> Controller::policy_differences() const {
+  return parts_->policy.differences();
 }
 
 bool Controller::initial_level_pending() const {

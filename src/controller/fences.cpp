@@ -36,12 +36,21 @@ std::string list_raft_groups(const std::vector<RaftGroupId>& groups) {
 
 }  // namespace
 
+Fence Fences::next_fence() const {
+  return std::max(master_.fence().next(), Fence(group_.term().value() << 32));
+}
+
 void Fences::add_fence(const catalog::CatalogRequest& admin_request, catalog::CatalogCommand& command) const {
   if (!in_use()) return;
-  const Fence fence = std::max(master_.fence().next(), Fence(group_.term().value() << 32));
-  wrap<catalog::command::DeleteTopic>(command, fence);
-  wrap<catalog::command::SetOverrides>(command, fence);
-  if (affects_all_raft_groups(admin_request)) wrap<catalog::command::SetSettings>(command, fence);
+  wrap<catalog::command::DeleteTopic>(command, next_fence());
+  wrap<catalog::command::SetOverrides>(command, next_fence());
+  if (affects_all_raft_groups(admin_request)) add_fence(command);
+}
+
+void Fences::add_fence(catalog::CatalogCommand& command) const {
+  if (!in_use()) return;
+  wrap<catalog::command::SetSettings>(command, next_fence());
+  wrap<catalog::command::SetPolicy>(command, next_fence());
 }
 
 std::vector<RaftGroupId> Fences::below(Fence fence, std::vector<RaftGroupId> groups) const {

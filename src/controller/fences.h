@@ -27,6 +27,8 @@ class Fences {
   }
   // Replaces the command of a request by one that also raises the fence, if the change needs that.
   void add_fence(const catalog::CatalogRequest& admin_request, catalog::CatalogCommand& command) const;
+  // Does the same for a command that changes the settings of all nodes.
+  void add_fence(catalog::CatalogCommand& command) const;
   // Returns the Raft groups that have not confirmed a finished request. `fence` is the catalog's fence after
   // it.
   [[nodiscard]] std::vector<RaftGroupId> unconfirmed(const catalog::CatalogRequest& admin_request,
@@ -40,6 +42,7 @@ class Fences {
   void do_work();
 
  private:
+  [[nodiscard]] Fence next_fence() const;
   [[nodiscard]] std::vector<RaftGroupId> below(Fence fence, std::vector<RaftGroupId> groups) const;
   // Returns the Raft groups for which a new topic of that name must still wait.
   [[nodiscard]] std::vector<RaftGroupId> unaware_of(const catalog::DeletedTopic& deleted) const;

@@ -4,6 +4,8 @@
 
 #include "esc/base/fields.h"
 #include "esc/catalog/placement.h"
+#include "esc/catalog/policy.h"
+#include "esc/catalog/policy_differences.h"
 #include "esc/peer/services.h"
 
 namespace esc::controller {
@@ -109,6 +111,7 @@ std::uint32_t Upgrade::respond(FeatureLevel known) {
          (!admin_requests_.front().finalize || apply_change(admin_requests_.front(), known))) {
     FeatureLevelRequest& admin_request = admin_requests_.pop_front();
     admin_request.nodes = nodes_;
+    if (!admin_request.finalize) review_policy(admin_request);
     admin_request.complete();
     ++work;
   }
@@ -130,8 +133,37 @@ bool Upgrade::apply_change(FeatureLevelRequest& admin_request, FeatureLevel know
         who + ". Start this release on every node, or decommission lost nodes with esctl node remove";
     return true;
   }
+  if (!admin_request.is_proposed && wanted >= kLevelOfPolicy) review_policy(admin_request);
+  if (admin_request.code != wire::ErrorCode::none) return true;
+  admin_request.is_proposed = true;
   group_.raise_level(wanted);
   return false;
+}
+
+void Upgrade::review_policy(FeatureLevelRequest& admin_request) const {
+  if (group_.level() >= kLevelOfPolicy) return;
+  catalog::FileValues files = catalog::reported_files(master_, host_.options, host_.reports());
+  std::vector<std::string> differences = catalog::preview_adoption(master_, files).differences;
+  const std::size_t known = differences.size();
+  for (const NodeFeatureLevel& node : nodes_) {
+    if (!admin_request.finalize || !files.try_emplace(node.node).second) continue;
+    differences.push_back("node " + std::to_string(node.node.value()) +
+                          " is down; if its configuration has a longer retention, stricter access or higher "
+                          "limits, all nodes use them when it returns");
+  }
+  // The catalog also has the dynamic settings of the nodes that are down.
+  const std::vector<std::string> obstacles = catalog::preview_adoption(master_, files).obstacles;
+  const bool is_blocked = !obstacles.empty();
+  differences.insert(differences.end(), obstacles.begin(), obstacles.end());
+  if (admin_request.finalize && !differences.empty() && (is_blocked || !admin_request.confirmed)) {
+    // esctl retries POLICY_VIOLATION (44) for a while, because a node may be about to report its file.
+    admin_request.code = is_blocked                    ? wire::ErrorCode::invalid_request
+                         : differences.size() == known ? wire::ErrorCode::invalid_config
+                                                       : wire::ErrorCode::policy_violation;
+    admin_request.message = is_blocked ? "the nodes have dynamic settings that cannot be merged"
+                                       : "the nodes' settings may differ; to confirm, add --yes";
+  }
+  admin_request.differences = std::move(differences);
 }
 
 }  // namespace esc::controller

@@ -48,6 +48,8 @@ class Upgrade {
   void notify(Nanos now);
   [[nodiscard]] std::uint32_t respond(FeatureLevel known);
   [[nodiscard]] bool apply_change(FeatureLevelRequest& admin_request, FeatureLevel known);
+  // Lists the differing policy values in the request. Rejects a finalization that does not confirm them.
+  void review_policy(FeatureLevelRequest& admin_request) const;
   // Returns the highest feature level that all nodes seen so far support.
   [[nodiscard]] FeatureLevel level_of_seen() const;
   // Returns a message that lists the nodes that block an upgrade to `level`, or an empty string if there are

@@ -38,6 +38,10 @@ Coordinator::~Coordinator() = default;
 Coordinator::Coordinator(Coordinator&&) noexcept = default;
 Coordinator& Coordinator::operator=(Coordinator&&) noexcept = default;
 
+void Coordinator::set_options(const Options& options) {
+  parts_->ledger.set_options(options);
+}
+
 const Options& Coordinator::options() const {
   return parts_->ledger.options();
 }
@@ -278,7 +282,7 @@ GroupCounts Coordinator::count() const {
 
 // --- Timers and results ---
 
-void Coordinator::tick(WallMs wall_ms) {
+void Coordinator::tick(WallMs wall_ms, bool may_expire) {
   if (!leading_) return;
   while (ActiveGroup* const group = parts_->ledger.take_due()) {
     const std::string id = group->id;  // the check may destroy or replace the group
@@ -291,7 +295,7 @@ void Coordinator::tick(WallMs wall_ms) {
     if (ActiveGroup* const kept = parts_->ledger.active(id))
       parts_->ledger.arm(*kept, kept->earliest_deadline());
   }
-  parts_->offsets.expire(wall_ms);
+  if (may_expire) parts_->offsets.expire(wall_ms);
 }
 
 Nanos Coordinator::next_deadline() const {

@@ -74,6 +74,7 @@ class Ledger {
   Ledger(Options options, const Topics& topics) : options_(std::move(options)), topics_(topics) {}
 
   [[nodiscard]] const Options& options() const { return options_; }
+  void set_options(const Options& options) { options_ = options; }
   [[nodiscard]] const Topics& topics() const { return topics_; }
   [[nodiscard]] State& state() { return state_; }
   [[nodiscard]] CoordinatorStats& stats() { return stats_; }

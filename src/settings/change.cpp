@@ -51,6 +51,27 @@ Status check_together(const TopicSettings& settings, const Overrides& overrides)
               "the topic's settings total " + std::to_string(bytes) + " bytes, but the limit is 256 KiB");
 }
 
+// `prefix` precedes the names of the settings.
+Status check_together(const ConsumerTimes& times, const std::string& prefix) {
+  if (times.heartbeat_interval_ms < times.session_timeout_ms) return {};
+  return fail(Errc::invalid_argument,
+              prefix + "consumer.heartbeat.interval.ms = " + std::to_string(times.heartbeat_interval_ms) +
+                  " must be less than " + prefix + "consumer.session.timeout.ms = " +
+                  std::to_string(times.session_timeout_ms) + "; you can change both in one request");
+}
+
+Status check_together(const NodeSettings& of_file, const Overrides& overrides) {
+  const NodeSettings node = resolve(of_file, {{}, overrides});
+  const ConsumerGroupLimits& limits = node.consumer_groups;
+  if (limits.session_timeout_min_ms <= limits.session_timeout_max_ms)
+    return check_together(node.group_defaults.times, "group.");
+  return fail(
+      Errc::invalid_argument,
+      "tuning.consumer_groups.session_timeout_min_ms = " + std::to_string(limits.session_timeout_min_ms) +
+          " must not exceed tuning.consumer_groups.session_timeout_max_ms = " +
+          std::to_string(limits.session_timeout_max_ms) + "; you can change both in one request");
+}
+
 // Returns the validated value after a change other than a removal. `before` is the current override, or null.
 // As in Kafka, the value is trimmed, and a boolean is case-insensitive.
 template <class Values>
@@ -131,6 +152,9 @@ Status unknown_node_key(std::span<const FileSetting> file_settings, std::string_
   const TopicKey* const of_topic = find_topic_key(name);
   const NodeKey* dynamic = find_overriding_key(name);
   if (of_topic != nullptr) dynamic = find_node_key(of_topic->node_name);
+  for (const NodeKey& key : node_keys()) {
+    if (!name.empty() && std::ranges::contains(key.kafka_names, name)) dynamic = &key;
+  }
   if (dynamic != nullptr)
     return fail(Errc::unsupported,
                 excerpt(name) + ": the dynamic setting is named " + std::string(dynamic->name));
@@ -160,21 +184,19 @@ Result<Overrides> change_group(const GroupSettings& defaults, const Overrides& b
                                const std::vector<ConfigChange>& changes, bool replaces_all) {
   auto after = apply_changes(find_group_key, defaults, before, changes, replaces_all, unknown_group_key);
   if (!after) return after;
-  const ConsumerTimes times = resolve(defaults, *after).times;
-  if (times.heartbeat_interval_ms < times.session_timeout_ms) return after;
-  return fail(Errc::invalid_argument,
-              "consumer.heartbeat.interval.ms = " + std::to_string(times.heartbeat_interval_ms) +
-                  " must be less than consumer.session.timeout.ms = " +
-                  std::to_string(times.session_timeout_ms) + "; you can change both in one request");
+  return check_together(resolve(defaults, *after).times, "").and_then([&] { return std::move(after); });
 }
 
 Result<Overrides> change_node(const NodeSettings& of_file, std::span<const FileSetting> file_settings,
                               const Overrides& before, const std::vector<ConfigChange>& changes,
                               bool replaces_all) {
-  return apply_changes(find_node_key, of_file, before, changes, replaces_all,
-                       [&](const ConfigChange& change) {
-                         return unknown_node_key(file_settings, migration::standard_setting_name(change.key));
-                       });
+  auto after =
+      apply_changes(find_node_key, of_file, before, changes, replaces_all, [&](const ConfigChange& change) {
+        return unknown_node_key(file_settings, migration::standard_setting_name(change.key));
+      });
+  // A conflict that exists already must not block other changes.
+  if (!after || !check_together(of_file, before)) return after;
+  return check_together(of_file, *after).and_then([&] { return std::move(after); });
 }
 
 }  // namespace esc::settings

@@ -2,9 +2,11 @@
 // no equivalent.
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "esc/auth/user_group.h"
 #include "esc/base/quantity.h"
 #include "esc/settings/node_settings.h"
 #include "esc/settings/table.h"
@@ -21,6 +23,7 @@ constexpr std::int64_t kYearMs = 31'536'000'000;
 constexpr std::array<std::string_view, 2> kOffOrOn = {"off", "on"};
 constexpr std::array<std::string_view, 2> kIsolationModes = {"refuse", "serve"};
 constexpr std::array<std::string_view, 3> kAuthorizationModes = {"off", "observe", "on"};
+constexpr std::array<std::string_view, 3> kLinkPolicies = {"off", "prefer", "require"};
 constexpr std::array<std::string_view, 4> kLogLevels = {"error", "warn", "info", "debug"};
 
 // obs::LogLevel has the opposite order.
@@ -52,38 +55,130 @@ Field<NodeSettings> node_budget_field() {
   return field;
 }
 
+// The names are sorted, so that equal lists have the same text.
+Status set_administrators(NodeSettings& node, std::string_view value) {
+  auto groups = auth::parse_group_principals(value);
+  if (!groups) {
+    return fail(Errc::invalid_argument,
+                groups.error().message + ". For a single user, run esctl user alter NAME --administrator");
+  }
+  const std::set<std::string> sorted(groups->begin(), groups->end());
+  node.administrator_groups.assign(sorted.begin(), sorted.end());
+  return {};
+}
+std::string administrators(const NodeSettings& node) {
+  std::string text;
+  for (const std::string& principal : auth::group_principals(node.administrator_groups))
+    text += (text.empty() ? "" : ";") + principal;
+  return text;
+}
+
+// Nodes of release 0.4.0 would ignore a dynamic value of these keys, and let any client with AlterConfigs set
+// it.
+NodeKeys formerly_static(NodeKeys keys) {
+  for (NodeKey& key : keys) {
+    key.file_key = key.name;
+    key.dynamic_since = kLevelOfPolicy;
+  }
+  return keys;
+}
+
+NodeKeys security_keys() {
+  constexpr Definition kProtection = {
+      .decides_access = true, .survives_replacement = true, .file_is_minimum = true};
+  return formerly_static({
+      NodeKey("kafka.administrators", {.text = administrators, .set_text = set_administrators}, kText,
+              "User groups whose members are administrators, separated by semicolons: Group:ops;Group:sre",
+              {.merge = Merge::common,
+               .kafka_names = {"super.users"},
+               .decides_access = true,
+               .survives_replacement = true}),
+      NodeKey("audit.log", ESC_NODE(audit), kBoolean,
+              "Write audit records to the server log, regardless of log.level. They cover authentication, "
+              "denied requests, and changes to users, ACLs, settings and topics, with the principal and the "
+              "client address",
+              kProtection),
+      NodeKey("audit.topic", ESC_NODE(audit_topic), kBoolean,
+              "Also write audit records to the topic __audit, which is read-only for clients. This key "
+              "implies audit.log",
+              kProtection),
+      NodeKey("peer.tls", ESC_NODE(peer_tls), one_of(kLinkPolicies),
+              "TLS between the nodes, based on the cluster secret. With prefer, a node uses TLS if the other "
+              "node supports it. With require, it rejects unencrypted connections",
+              kProtection),
+  });
+}
+
+NodeKeys coordinator_keys() {
+  return formerly_static({
+      NodeKey("tuning.consumer_groups.initial_rebalance_delay_ms",
+              ESC_NODE(consumer_groups.initial_rebalance_delay_ms), millis_in(0, 300'000),
+              "Delay of an empty consumer group's first rebalance, so that more members can join",
+              {.kafka_names = {"group.initial.rebalance.delay.ms"}}),
+      NodeKey("tuning.consumer_groups.session_timeout_min_ms",
+              ESC_NODE(consumer_groups.session_timeout_min_ms), millis_in(1, 1'800'000),
+              "Minimum session timeout that a consumer may request",
+              {.merge = Merge::smallest, .kafka_names = {"group.min.session.timeout.ms"}}),
+      NodeKey("tuning.consumer_groups.session_timeout_max_ms",
+              ESC_NODE(consumer_groups.session_timeout_max_ms), millis_in(1'000, 86'400'000),
+              "Maximum session timeout that a consumer may request",
+              {.kafka_names = {"group.max.session.timeout.ms"}}),
+      NodeKey("tuning.consumer_groups.members_max", ESC_NODE(consumer_groups.members_max),
+              count_in(1, 100'000), "Maximum number of members in a consumer group",
+              {.kafka_names = {"group.max.size"}}),
+      NodeKey("tuning.consumer_groups.groups_max", ESC_NODE(consumer_groups.groups_max),
+              count_in(1, 1'000'000), "Maximum number of consumer groups that one Raft group coordinates"),
+      NodeKey("tuning.consumer_groups.state_bytes_max", ESC_NODE(consumer_groups.state_bytes_max),
+              bytes_in(kMiB, 128 * kMiB),
+              "Memory limit per Raft group for consumer group members and offsets. Above it, the "
+              "coordinator rejects offset commits"),
+      NodeKey("tuning.consumer_groups.offsets_retention_ms", ESC_NODE(consumer_groups.offsets_retention_ms),
+              millis_in(1'000, kMillisecondsMax),
+              "Retention time of committed offsets after a consumer group becomes empty",
+              {.kafka_names = {"offsets.retention.minutes"}, .decides_cleanup = true}),
+      NodeKey("tuning.transactions.timeout_max_ms", ESC_NODE(transactions.timeout_max_ms),
+              millis_in(1'000, kInt32Max), "Maximum transaction.timeout.ms that a producer may request",
+              {.kafka_names = {"transaction.max.timeout.ms"}}),
+      NodeKey("tuning.transactions.id_expiration_ms", ESC_NODE(transactions.id_expiration_ms),
+              millis_in(1'000, kMillisecondsMax), "Time after which an unused transactional id expires",
+              {.kafka_names = {"transactional.id.expiration.ms"}, .decides_cleanup = true}),
+      NodeKey("tuning.transactions.state_bytes_max", ESC_NODE(transactions.state_bytes_max),
+              bytes_in(64 * kKiB, 64 * kMiB),
+              "Memory limit per Raft group for transactional ids. Above it, the coordinator evicts idle "
+              "ids, oldest first",
+              {.decides_cleanup = true}),
+  });
+}
+
 NodeKeys keys_of_cluster() {
   return {
       NodeKey("auto.create.topics.enable", ESC_NODE(auto_create_topics), kBoolean,
               "Whether a topic is created automatically when a client first requests it",
-              {.file_key = "topics.auto_create"}),
+              {.merge = Merge::smallest, .file_key = "topics.auto_create"}),
       NodeKey("num.partitions", ESC_NODE(default_partitions), count_in(1, 10'000),
               "Default number of partitions of a new topic", {.file_key = "topics.default_partitions"}),
       NodeKey(kReplicationFactorKey, replication_factor_field(), count_in(0, kFactorMax),
               "Number of replicas of each partition: 3 or 5. If it is not set, or 0 in the file, every node "
               "has every partition. The cluster stores the value once the files of all nodes have the same "
               "one. To change it later, run esctl balance --replicas",
-              {.file_key = "topics.default_replication_factor",
-               .rejects_node_value = true,
+              {.merge = Merge::none,
+               .file_key = "topics.default_replication_factor",
                .survives_replacement = true}),
       NodeKey("balance", ESC_NODE(balances), one_of(kOffOrOn),
-              "With off, replicas move automatically only away from failed and decommissioned nodes",
-              {.rejects_node_value = true}),
+              "With off, replicas move automatically only away from failed and decommissioned nodes"),
       NodeKey("balance.delay.ms", in_unit(kMillisecond, ESC_NODE(balance_delay)), millis_in(1'000, kYearMs),
-              "How long a problem must last before the cluster moves or splits a Raft group",
-              {.rejects_node_value = true}),
+              "How long a problem must last before the cluster moves or splits a Raft group"),
       NodeKey("kafka.authorization", ESC_NODE(authorization), one_of(kAuthorizationModes),
               "Whether ACLs are enforced. With observe, the node logs denials but allows the operations. The "
               "stricter of the file's value and the dynamic value applies",
               {.file_key = "kafka.authorization",
                .decides_access = true,
-               .rejects_node_value = true,
                .survives_replacement = true,
                .file_is_minimum = true}),
       NodeKey("kafka.when_isolated", ESC_NODE(serves_cut_off), one_of(kIsolationModes),
               "How a node treats clients that need authentication or authorization after 5 seconds without "
               "contact with the controller. With serve, it uses users and ACLs that may be out of date",
-              {.decides_access = true, .rejects_node_value = true, .survives_replacement = true}),
+              {.decides_access = true, .survives_replacement = true}),
       NodeKey("tuning.limits.topics_max", ESC_NODE(topics_max), count_in(1, 1'000'000),
               "Maximum number of topics in the cluster", {.file_key = "tuning.limits.topics_max"}),
       NodeKey("tuning.limits.partitions_max", ESC_NODE(partitions_max), count_in(1, 1'000'000),
@@ -120,10 +215,15 @@ NodeKeys keys_of_one_node() {
 
 NodeKeys make_node_keys() {
   NodeKeys keys = keys_of_cluster();
+  std::ranges::move(security_keys(), std::back_inserter(keys));
+  std::ranges::move(coordinator_keys(), std::back_inserter(keys));
   for (NodeKey& key : keys) key.scope = Scope::cluster;
   std::ranges::move(keys_of_one_node(), std::back_inserter(keys));
   for (const TopicKey& key : topic_keys()) {
     if (!key.node_name.empty()) keys.push_back(key_within(&NodeSettings::topic_defaults, key, key.node_name));
+  }
+  for (const GroupKey& key : group_keys()) {
+    if (!key.node_name.empty()) keys.push_back(key_within(&NodeSettings::group_defaults, key, key.node_name));
   }
   return keys;
 }

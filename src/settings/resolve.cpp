@@ -60,6 +60,14 @@ void add_static_layers(Setting& setting, std::string_view name, std::string of_f
   if (!in_file || !built_in.empty()) setting.layers.push_back({name, std::move(built_in), Source::built_in});
 }
 
+template <class Values>
+void add_default_layers(Setting& setting, const Key<Values>& key, const DynamicSettings& dynamic,
+                        const Values& of_file, const Values& built_in) {
+  if (!key.node_name.empty()) add_dynamic_layers(setting, key.node_name, dynamic);
+  add_static_layers(setting, key.node_name.empty() ? key.name : key.node_name, value_of(key, of_file),
+                    value_of(key, built_in));
+}
+
 Setting describe_static(const FileSetting& of_file) {
   const Definition& key = *of_file.definition;
   Setting setting = without_layers(key);
@@ -124,21 +132,19 @@ std::vector<Setting> describe_topic(const TopicSettings& of_file, const DynamicS
     Setting& setting = all.emplace_back(without_layers(key));
     if (const std::string* const own = find_setting(overrides, key.name))
       setting.layers.push_back({key.name, key.has_effect ? value_of(key, effective) : *own, Source::topic});
-    if (!key.node_name.empty()) add_dynamic_layers(setting, key.node_name, dynamic);
-    add_static_layers(setting, key.node_name.empty() ? key.name : key.node_name, value_of(key, file),
-                      value_of(key, built_in));
+    add_default_layers(setting, key, dynamic, file, built_in);
   }
   return sorted_by_name(std::move(all));
 }
 
-std::vector<Setting> describe_group(const GroupSettings& of_file, const Overrides& overrides) {
+std::vector<Setting> describe_group(const GroupSettings& of_file, const DynamicSettings& dynamic,
+                                    const Overrides& overrides) {
   std::vector<Setting> all;
   for (const GroupKey& key : group_keys()) {
     Setting& setting = all.emplace_back(without_layers(key));
     if (const std::string* const own = find_setting(overrides, key.name))
       setting.layers.push_back({key.name, *own, Source::group});
-    add_static_layers(setting, key.kafka_names[0].empty() ? key.name : key.kafka_names[0],
-                      value_of(key, of_file), value_of(key, GroupSettings()));
+    add_default_layers(setting, key, dynamic, of_file, {});
   }
   return all;
 }

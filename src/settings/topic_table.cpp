@@ -123,7 +123,7 @@ TopicKeys retention_keys() {
       TopicKey("cleanup.policy", {.text = cleanup_policy, .set_text = set_cleanup_policy}, kCleanupPolicyType,
                "Whether old segments are deleted (delete), the latest record of each key is kept (compact), "
                "or both",
-               {.node_name = "log.cleanup.policy", .decides_cleanup = true}),
+               {.merge = Merge::none, .node_name = "log.cleanup.policy", .decides_cleanup = true}),
       TopicKey("retention.ms", ESC_TOPIC(retention_ms), millis_in(-1, kInt64Max),
                "A segment is deleted when its newest record is older than this; -1 means no limit",
                {.node_name = "log.retention.ms",
@@ -150,7 +150,7 @@ TopicKeys compaction_keys() {
       TopicKey("min.cleanable.dirty.ratio", {.text = dirty_ratio, .set_text = set_dirty_ratio},
                {.kind = Kind::real},
                "Sealed segments are compacted when at least this fraction of them is uncompacted",
-               {.node_name = "log.cleaner.min.cleanable.ratio"}),
+               {.merge = Merge::none, .node_name = "log.cleaner.min.cleanable.ratio"}),
       TopicKey("min.compaction.lag.ms", ESC_TOPIC(min_compaction_lag_ms), millis_in(0, kInt64Max / 2),
                "A segment with a record younger than this is not compacted",
                {.node_name = "log.cleaner.min.compaction.lag.ms",
@@ -191,7 +191,7 @@ TopicKeys record_keys() {
           {.node_name = "max.decompressed.message.bytes", .special_values = {{{"2147483639", "No limit"}}}}),
       TopicKey("message.timestamp.type", ESC_TOPIC(log_append_time), one_of(kTimestampTypes),
                "Whether records keep the producer's timestamp or get the time of their append",
-               {.node_name = "log.message.timestamp.type"}),
+               {.merge = Merge::none, .node_name = "log.message.timestamp.type"}),
       TopicKey("message.timestamp.before.max.ms", ESC_TOPIC(timestamp_before_max_ms), millis_in(0, kInt64Max),
                "A record is rejected if its timestamp is more than this far behind the server's clock",
                {.node_name = "log.message.timestamp.before.max.ms", .special_values = {kNoLimit}}),
@@ -205,7 +205,7 @@ TopicKeys compression_keys() {
   return {
       TopicKey("compression.type", {compression_type, set_compression_type}, one_of(kCompressionTypes),
                "Batches that use another codec are recompressed; producer keeps the producer's codec",
-               {.node_name = "compression.type"}),
+               {.merge = Merge::none, .node_name = "compression.type"}),
       TopicKey(
           "compression.gzip.level", ESC_TOPIC(gzip_level), count_in(-1, 9),
           "Compression level for compression.type=gzip",

@@ -36,7 +36,7 @@ Shard::Shard(const ShardOptions& options, io::Loop& loop, Node& node, obs::LogSo
       control_(node.control()),
       prng_(options.seed),
       links_(loop.transport(), loop, log,
-             {.policy = options.peer_tls,
+             {.policy = options.broker.peer_tls,
               .secret = options.cluster_secret,
               .previous_secret = options.previous_cluster_secret},
              [this](tls::Step& step) { give_away(control_.link_thread, step); }),
@@ -383,6 +383,7 @@ std::uint32_t Shard::turn(Nanos now) {
   work += advance_phase(now);
   if (phase_ == Phase::stopped) return work;
   work += broker_.do_work(now);
+  links_.set_policy(broker_.context().options().peer_tls);
   work += let_groups_work(now);
   if (layout_file_ != nullptr && phase_ < Phase::draining) layout_file_->do_work(now);
   if (phase_ != Phase::recovered) {
@@ -513,10 +514,11 @@ void Shard::look_for_users() {
   const std::optional<bool> present = broker::has_users(broker_);
   if (!present) return;
   looked_for_users_ = true;
+  const broker::BrokerOptions& options = broker_.context().options();
   const bool needed =
-      options_.broker.authorization == settings::AuthorizationMode::on ||
-      std::ranges::any_of(options_.broker.listener_rules, &broker::ListenerRules::requires_authentication);
-  if (!needed || *present || options_.broker.token_may_administer()) return;
+      options.authorization == settings::AuthorizationMode::on ||
+      std::ranges::any_of(options.listener_rules, &broker::ListenerRules::requires_authentication);
+  if (!needed || *present || options.token_may_administer()) return;
   const std::string fix =
       "run this command on this machine, as root or as the user that runs escd: esctl user --socket " +
       options_.own_socket + " create NAME --administrator";

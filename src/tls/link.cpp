@@ -1,5 +1,6 @@
 #include "link.h"
 
+#include <array>
 #include <utility>
 
 #include "esc/base/assert.h"
@@ -11,6 +12,10 @@ namespace {
 constexpr std::string_view kOneSecret =
     "set the same cluster.secret on all nodes; this warning is temporary during a rotation with "
     "cluster.previous_secret_file";
+
+// The TLS record for the fatal alert insufficient_security (RFC 8446, section 6). No plaintext message of a
+// peer begins with its first byte.
+constexpr std::array<std::uint8_t, 7> kTlsNeeded = {0x15, 3, 3, 0, 2, 2, 71};
 
 }  // namespace
 
@@ -33,6 +38,7 @@ std::expected<io::ConnectionId, Errc> Link::adopt(Handover& handover, io::Transp
   session_ = std::move(handover.session);
   const State known = session_ != nullptr ? State::open : State::plain;
   begin(*inner, handler, handover.is_new ? State::listens : known);
+  if (transport_.security_.policy == LinkPolicy::require) leave_if_plain();
   return id_;
 }
 
@@ -63,18 +69,32 @@ void Link::begin_plainly() {
   if (std::exchange(owner_sends_, false)) transport_.inner_.send(inner_, text_.rest());
 }
 
+// The alert makes the peer use TLS for its next attempt, so that it can learn the cluster's policy.
+void Link::demand_tls() {
+  transport_.complain("a peer connected without TLS, but this node requires TLS", "",
+                      transport_.inner_.peer_address(inner_),
+                      "if this repeats, set peer.tls = \"prefer\" on that node");
+  const ByteView alert = std::as_bytes(std::span(kTlsNeeded));
+  in_flight_.assign(alert.begin(), alert.end());
+  sending_ = true;
+  const struct iovec piece{in_flight_.data(), in_flight_.size()};
+  transport_.inner_.send(inner_, {&piece, 1});
+  leave();
+}
+
 void Link::on_received(ByteView bytes, io::ReceiveLoan loan) {
   if (state_ == State::listens) {
     if (bytes.front() == kHandshakeRecord) {
       begin_handshake(Session::Role::server);
     } else if (transport_.security_.policy == LinkPolicy::require) {
-      transport_.complain("a peer connected without TLS, but this node requires TLS", "",
-                          transport_.inner_.peer_address(inner_),
-                          "set peer.tls = \"prefer\" on all nodes before you set \"require\" on any of them");
-      leave();
+      demand_tls();
     } else {
       begin_plainly();
     }
+  }
+  if (state_ == State::plain && !host_.empty() && bytes.front() == std::byte{kTlsNeeded.front()}) {
+    transport_.remember(std::exchange(host_, {}), port_, Way::by_secret);
+    leave();
   }
   heard_ = true;
   switch (state_) {
@@ -224,6 +244,12 @@ void Link::close() {
 void Link::leave() {
   state_ = State::leaves;
   if (!sending_) transport_.inner_.close(inner_);
+}
+
+// A connection that is being detached is checked when it is adopted.
+void Link::leave_if_plain() {
+  const bool is_plain = state_ == State::plain || (state_ == State::connects && way_ == Way::plain);
+  if (handler_ != nullptr && is_plain && !detaches_) leave();
 }
 
 void Link::on_closed(Errc reason) {

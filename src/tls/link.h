@@ -58,6 +58,7 @@ class Link final : public io::TransportHandler, private Handshake::Owner {
   void send(std::span<const struct iovec> pieces);
   void detach();
   void close();
+  void leave_if_plain();
 
   // io::TransportHandler, called by the inner Transport
   void on_received(ByteView bytes, io::ReceiveLoan loan) override;
@@ -73,6 +74,7 @@ class Link final : public io::TransportHandler, private Handshake::Owner {
 
   void begin(io::ConnectionId inner, io::TransportHandler& handler, State state);
   void begin_plainly();
+  void demand_tls();
   void begin_handshake(Session::Role role);
   void on_step() override;
   void begin_records();

@@ -70,6 +70,12 @@ std::expected<io::ConnectionId, Errc> TlsTransport::connect(const std::string& h
   return id;
 }
 
+void TlsTransport::change_policy(LinkPolicy policy) {
+  if (std::exchange(security_.policy, policy) > policy) return;
+  std::erase_if(findings_, [](const Finding& each) { return each.way == Way::plain; });
+  for (const auto& link : links_) link->leave_if_plain();
+}
+
 // Returns a free Link. It stays on the free list until it has a connection.
 Link& TlsTransport::next_link() {
   if (free_.empty()) {
@@ -128,11 +134,11 @@ std::string TlsTransport::peer_address(io::ConnectionId id) {
 // --- fallback modes ---
 
 TlsTransport::Way TlsTransport::way_to(const std::string& host, std::uint16_t port) {
-  if (security_.policy == LinkPolicy::off) return Way::plain;
   std::erase_if(findings_, [now = clock_.now()](const Finding& each) { return each.until <= now; });
   const auto found = std::ranges::find_if(
       findings_, [&](const Finding& each) { return each.host == host && each.port == port; });
-  return found != findings_.end() ? found->way : Way::by_secret;
+  if (found != findings_.end()) return found->way;
+  return security_.policy == LinkPolicy::off ? Way::plain : Way::by_secret;
 }
 
 void TlsTransport::remember(const std::string& host, std::uint16_t port, Way way) {

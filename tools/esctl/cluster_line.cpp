@@ -175,14 +175,17 @@ void add_cluster(CLI::App& root, const Options& options, Command& chosen) {
   groups->callback(choose(chosen, cluster_groups, options, number));
   auto* upgrade = app->add_subcommand("upgrade", "Show the cluster's feature level, or finalize an upgrade.");
   auto finalizes = std::make_shared<bool>(false);
-  upgrade->add_flag("--finalize", *finalizes,
-                    "Raise the feature level. All nodes must run the new release. This cannot be undone");
+  auto confirmed = std::make_shared<bool>(false);
+  auto* finalize =
+      upgrade->add_flag("--finalize", *finalizes,
+                        "Raise the feature level. All nodes must run the new release. This cannot be undone");
+  upgrade->add_flag("--yes", *confirmed, "Do not ask if the settings of the nodes differ")->needs(finalize);
   upgrade->footer(
       "\n"
       "Until you finalize an upgrade, you can downgrade a node by starting the previous release on the same\n"
       "data. There is no deadline for finalizing. Without --finalize, the command changes nothing.\n"
       "With --finalize, the exit code is 1 if a node does not support the new feature level.");
-  upgrade->callback(choose(chosen, cluster_upgrade, options, finalizes));
+  upgrade->callback(choose(chosen, cluster_upgrade, options, finalizes, confirmed));
 }
 
 }  // namespace esc::esctl

@@ -1,5 +1,6 @@
 // cluster upgrade: shows the cluster's feature level, and finalizes an upgrade.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <thread>
@@ -7,12 +8,14 @@
 #include "cluster_client.h"
 #include "commands.h"
 #include "esc/base/feature_level.h"
+#include "esc/base/text.h"
 #include "esc/client/remedy.h"
 #include "esc/wire/api/metadata.h"
 #include "esc/wire/api/upgrade.h"
 #include "json.h"
 #include "outcome.h"
 #include "table.h"
+#include "terminal.h"
 
 namespace esc::esctl {
 
@@ -86,23 +89,43 @@ Result<Response> current_levels(const Options& options, Deadline deadline) {
 }
 
 // Retries while the controller moves, or has not yet learned the feature level of a node.
-Result<Response> finalize(const Options& options, Deadline deadline) {
+Result<Response> finalize(const Options& options, bool confirmed) {
+  const Deadline deadline = options.deadline();
   const Deadline wait_until = reconnect_deadline(deadline);
   for (;;) {
     auto client = connect_controller(options.addresses(), std::min(deadline, Clock::now() + kUpgradeTimeout));
     if (!client) return std::unexpected(client.error());
-    auto answer = client->call<wire::UpgradeResponse>(wire::UpgradeRequest{.finalize = true});
+    auto answer =
+        client->call<wire::UpgradeResponse>(wire::UpgradeRequest{.finalize = true, .confirmed = confirmed});
     if (!answer) return answer;
     const auto& said = answer->message;
     if (said.error_code == wire::ErrorCode::none) return answer;
     const bool retriable = said.error_code == wire::ErrorCode::policy_violation
                                ? Clock::now() < wait_until
                                : client::remedy_for(said.error_code) == client::Remedy::another_node;
-    if (!retriable || Clock::now() >= deadline)
-      return std::unexpected(
-          server_error("cannot finalize the upgrade", said.error_code, said.error_message));
+    if (!retriable || Clock::now() >= deadline) return answer;
     std::this_thread::sleep_for(kAskAgain);
   }
+}
+
+void print_differences(std::FILE* file, const wire::UpgradeResponse& response) {
+  if (!response.differences.empty()) fmt::print(file, "Settings that differ between the nodes:\n");
+  for (const wire::String difference : response.differences) fmt::print(file, "  - {}\n", shown(difference));
+}
+
+Result<Response> finalize_with_consent(const Options& options, bool confirmed) {
+  auto answer = finalize(options, confirmed);
+  if (answer && answer->message.error_code != wire::ErrorCode::none && !answer->message.differences.empty()) {
+    print_differences(stderr, answer->message);
+    const bool may_confirm = answer->message.error_code != wire::ErrorCode::invalid_request;
+    if (may_confirm && ::isatty(STDIN_FILENO) != 0) {
+      if (!confirm_at_terminal("Finalize the upgrade?")) return fail(Errc::busy, "nothing was changed");
+      answer = finalize(options, true);
+    }
+  }
+  if (!answer || answer->message.error_code == wire::ErrorCode::none) return answer;
+  return std::unexpected(
+      server_error("cannot finalize the upgrade", answer->message.error_code, answer->message.error_message));
 }
 
 bool can_follow(const wire::UpgradeResponse& answer) {
@@ -120,7 +143,7 @@ Json to_json(const wire::UpgradeResponse& answer) {
   Json json = Json::object();
   json.set("level", answer.level).set("level_max", answer.level_max);
   json.set("ready", can_follow(answer)).set("nodes", std::move(nodes));
-  return json.set("brings", json_array(answer.brings));
+  return json.set("brings", json_array(answer.brings)).set("differences", json_array(answer.differences));
 }
 
 std::string nodes_to_upgrade(const wire::UpgradeResponse& response) {
@@ -157,15 +180,15 @@ void print_text(const wire::UpgradeResponse& answer) {
   fmt::print("{}", table.text());
   if (!answer.brings.empty()) fmt::print("Feature level {} adds:\n", answer.level_max);
   for (const auto& what : answer.brings) fmt::print("  - {}\n", what);
+  print_differences(stdout, answer);
   fmt::print("{}\n", next_step(answer));
 }
 
 }  // namespace
 
-Status cluster_upgrade(const Options& options, bool finalizes) {
-  const Deadline deadline = options.deadline();
-  auto answer = current_levels(options, deadline);
-  if (answer && finalizes && can_follow(answer->message)) answer = finalize(options, deadline);
+Status cluster_upgrade(const Options& options, bool finalizes, bool confirmed) {
+  auto answer = current_levels(options, options.deadline());
+  if (answer && finalizes && can_follow(answer->message)) answer = finalize_with_consent(options, confirmed);
   if (!answer) return std::unexpected(answer.error());
   const wire::UpgradeResponse& said = answer->message;
   if (finalizes && !is_complete(said) && !can_follow(said)) {

@@ -261,7 +261,7 @@ struct SlowHistoryOptions {
 [[nodiscard]] Status cluster_split(const Options& options, const SplitOptions& split);
 // Shows the automatic moves and splits. After Errc::timeout, they continue.
 [[nodiscard]] Status balance(const Options& options, const BalanceOptions& wanted);
-[[nodiscard]] Status cluster_upgrade(const Options& options, bool finalizes);
+[[nodiscard]] Status cluster_upgrade(const Options& options, bool finalizes, bool confirmed);
 [[nodiscard]] Status node_list(const Options& options);
 // Adds a node and waits until it is a voter in its Raft groups. After Errc::timeout, the cluster continues to
 // add the node.

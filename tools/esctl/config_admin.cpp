@@ -95,7 +95,7 @@ void add_changed(const std::string& name, const wire::DescribeConfigsResponse::C
   const auto of_file = std::ranges::find_if_not(config.synonyms, is_dynamic);
   const std::string file =
       of_file == config.synonyms.end() ? "" : value_text(of_file->value, config.is_sensitive);
-  // Only kafka.authorization can have a file that overrides a dynamic value.
+  // For some security keys, a stricter file overrides a dynamic value.
   bool first = config.config_source != kOfFile;
   if (!first && std::ranges::any_of(config.synonyms, is_dynamic)) {
     shown.push_back({.name = name, .node = node, .value = file, .file = file, .source = kOfFile});

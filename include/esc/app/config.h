@@ -29,7 +29,6 @@
 #include "esc/oauth/issuer_config.h"
 #include "esc/settings/node_settings.h"
 #include "esc/tls/certificate_policy.h"
-#include "esc/tls/link_policy.h"
 #include "esc/tls/version.h"
 #include "esc/topo/placement.h"
 
@@ -136,8 +135,6 @@ struct KafkaConfig : ListenerSecurity {
   bool listen_is_set = false;
   std::optional<HostPort> advertise;  // defaults to `listen` with the bound port
   std::vector<ListenerConfig> listeners;
-  // The user groups whose members are administrators. See auth::parse_group_principals().
-  std::string administrators;
 };
 
 // [tls]: the default server certificate and client CAs of all listeners.
@@ -155,12 +152,6 @@ struct OauthConfig : oauth::IssuerConfig {
   [[nodiscard]] bool configured() const { return !all().empty(); }
 };
 
-// [audit]
-struct AuditConfig {
-  bool log = false;    // write audit records to the server log, regardless of log.level
-  bool topic = false;  // write them to both the topic __audit and the server log
-};
-
 // [mirror]
 struct MirrorConfig {
   std::string credentials_dir = "/etc/escd/mirrors";
@@ -169,7 +160,6 @@ struct MirrorConfig {
 // [peer]: links between the nodes of a cluster.
 struct PeerConfig {
   std::optional<HostPort> listen;  // defaults to this node's peer address in cluster.nodes
-  tls::LinkPolicy tls = tls::LinkPolicy::off;
 };
 
 // [admin]: the HTTP listener.
@@ -266,24 +256,6 @@ struct RaftTuning {
   std::uint32_t disk_stall_ms = 300;  // a leader steps down if its disk stalls this long; 0 disables this
 };
 
-// [tuning.consumer_groups]: see coord::Options.
-struct ConsumerGroupTuning {
-  std::uint32_t initial_rebalance_delay_ms = 3'000;  // Kafka's group.initial.rebalance.delay.ms
-  std::uint32_t session_timeout_min_ms = 6'000;
-  std::uint32_t session_timeout_max_ms = 1'800'000;
-  std::uint32_t members_max = 1'000;                // per consumer group
-  std::uint32_t groups_max = 10'000;                // consumer groups per Raft group
-  std::uint64_t state_bytes_max = 32 * kMiB;        // size of members and offsets, per Raft group
-  std::int64_t offsets_retention_ms = 604'800'000;  // counted from when the last member left
-};
-
-// [tuning.transactions]: see txn::Options.
-struct TransactionTuning {
-  std::uint32_t timeout_max_ms = 3'600'000;
-  std::int64_t id_expiration_ms = 604'800'000;
-  std::uint64_t state_bytes_max = 32 * kMiB;
-};
-
 // [tuning.limits]
 struct LimitTuning {
   std::uint32_t connections_max = 10'000;         // per data core
@@ -312,8 +284,6 @@ struct TuningConfig {
   CompactionTuning compaction;
   NetTuning net;
   RaftTuning raft;
-  ConsumerGroupTuning consumer_groups;
-  TransactionTuning transactions;
   LimitTuning limits;
 };
 
@@ -341,7 +311,6 @@ struct Config {
   KafkaConfig kafka;
   TlsConfig tls;
   OauthConfig oauth;
-  AuditConfig audit;
   MirrorConfig mirror;
   PeerConfig peer;
   AdminConfig admin;
@@ -351,8 +320,8 @@ struct Config {
   // The keys that the settings of a node, a topic or a consumer group can override, such as those of
   // [topics].
   settings::NodeSettings dynamic;
-  settings::GroupSettings group_defaults;
-  std::vector<std::string> source_warnings;  // see ConfigSources::warnings
+  std::vector<std::string_view> written_keys;  // the keys that any of the sources sets
+  std::vector<std::string> source_warnings;    // see ConfigSources::warnings
 };
 
 [[nodiscard]] topo::PlacementRequest placement_request(const Config& config);
@@ -399,11 +368,12 @@ void add_environment(ConfigSources& sources, const char* const* environment);
 // Returns one sentence for each setting that is valid but probably a mistake.
 [[nodiscard]] std::vector<std::string> config_warnings(const Config& config);
 
-// A dynamic setting that overrides the static configuration.
+// A dynamic setting or a base value of the cluster, which overrides the static configuration.
 struct ChangedSetting {
   std::string key;   // the key in the configuration file
   std::string name;  // the name in the Kafka API and in `esctl config`
   std::string value;
+  bool is_dynamic = true;
 };
 
 // Formats the effective configuration as a TOML file that loads to the same values, with a comment for each

@@ -23,6 +23,7 @@ inline constexpr FeatureLevel kLevelOfCopiedIds{5};
 inline constexpr FeatureLevel kLevelOfClockSteps{5};  // docs/decisions/0038
 inline constexpr FeatureLevel kLevelOfWriteTimes{5};
 inline constexpr FeatureLevel kLevelOfPromotionHolds{5};
+inline constexpr FeatureLevel kLevelOfPolicy{5};  // docs/decisions/0073-policy.md
 
 // A one-line description of a feature for operators, and the feature level that enables it.
 struct FeatureLevelChange {
@@ -40,6 +41,9 @@ inline constexpr std::array kFeatureLevelChanges = {
     FeatureLevelChange{kLevelOfWriteTimes,
                        "records with old timestamps stay for a day after their append, also after a restart"},
     FeatureLevelChange{kLevelOfPromotionHolds, "the delete delay of a mirror continues after a promotion"},
+    FeatureLevelChange{
+        kLevelOfPolicy,
+        "all nodes use the same retention, access settings and limits, whatever their files say"},
 };
 
 }  // namespace esc

@@ -52,13 +52,18 @@ class Audit {
     std::uint64_t times = 1;
   };
 
-  // `missing` counts the entries that did not fit into the queue for the audit topic. It is null if that
-  // topic is disabled.
-  Audit(obs::LogSource log, io::Clock& clock, obs::Counter& dropped, bool on, obs::Counter* missing = nullptr)
-      : log_(log), clock_(clock), dropped_(dropped), missing_(missing), on_(on) {}
+  // Auditing continues for this long after it is turned off, so that it records that change.
+  static constexpr Nanos kEndsAfter = 15 * kSecond;
 
+  // `missing` counts the entries that did not fit into the queue for the audit topic.
+  Audit(obs::LogSource log, io::Clock& clock, obs::Counter& dropped, obs::Counter& missing)
+      : log_(log), clock_(clock), dropped_(dropped), missing_(missing) {}
+
+  // Takes the values of audit.log and audit.topic.
+  void configure(bool to_log, bool to_topic);
+  [[nodiscard]] bool has_topic() const { return mode_ == Mode::topic; }
   // Returns true if auditing is enabled. Otherwise note() does nothing.
-  [[nodiscard]] bool on() const { return on_; }
+  [[nodiscard]] bool on() const { return mode_ != Mode::off; }
   void note(const ClientIdentity& client, const AuditedAction& deed);
   // Writes the repetition counts of the entries whose ten-second window has ended.
   void do_work(Nanos now);
@@ -67,6 +72,7 @@ class Audit {
   [[nodiscard]] std::deque<Reported>& for_topic() { return for_topic_; }
 
  private:
+  enum class Mode : std::uint8_t { off, log, topic };
   struct Seen {
     Nanos since = 0;
     std::uint64_t repeats = 0;
@@ -76,8 +82,10 @@ class Audit {
   obs::LogSource log_;
   io::Clock& clock_;
   obs::Counter& dropped_;
-  obs::Counter* const missing_;
-  const bool on_;
+  obs::Counter& missing_;
+  Mode mode_ = Mode::off;
+  Mode wanted_ = Mode::off;
+  Nanos wanted_at_ = 0;
   std::map<Line, Seen> seen_;
   std::size_t denials_ = 0;  // the number of rejected actions in `seen_`
   Nanos next_look_ = 0;

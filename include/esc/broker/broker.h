@@ -102,6 +102,7 @@ class Broker final : public replica::RaftGroupObserver {
   [[nodiscard]] peer::Rpc& rpc();
   // The result is empty unless this core runs the controller and the node leads Raft group 0.
   [[nodiscard]] controller::BalanceStatus balance_status() const;
+  [[nodiscard]] std::vector<std::string> policy_differences() const;  // empty except on the controller
   // Only the controller's core may use these five.
   [[nodiscard]] const controller::Controller* controller() const { return controller_.get(); }  // may be null
   [[nodiscard]] CatalogSource& catalog_source() { return *catalog_source_; }

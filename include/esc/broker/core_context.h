@@ -45,11 +45,19 @@ class CoreContext {
 
   // Returns the effective options, including dynamic settings (see node_settings.h).
   [[nodiscard]] const BrokerOptions& options() const { return options_; }
-  // Returns the options from the configuration file, without dynamic settings.
-  [[nodiscard]] const BrokerOptions& file_options() const { return file_options_; }
-  // Applies the dynamic settings in the cluster view to options(). Returns true if the topic defaults
-  // changed.
+  // Returns the options without dynamic settings, but with the cluster's base values (esc/catalog/policy.h).
+  [[nodiscard]] const BrokerOptions& static_options() const { return static_options_; }
+  // Returns the values of this node's configuration file (settings::file_values()).
+  [[nodiscard]] const catalog::Settings& file_values() const { return file_values_; }
+  // Applies the base values and the dynamic settings in the cluster view to options(). Returns true if the
+  // topic defaults changed.
   bool adopt_settings();
+  // Counts the calls of adopt_settings().
+  [[nodiscard]] std::uint64_t settings_version() const { return settings_version_; }
+  // Returns true if options() is recent enough to let offsets and transactional ids expire.
+  [[nodiscard]] bool may_expire() const {
+    return settings_version_ > 0 && (options_.nodes.size() <= 1 || env_.clock.since_boot() < lease_until());
+  }
   void set_advertised_port(std::uint16_t port);
 
   [[nodiscard]] ClusterView& cluster() { return cluster_; }
@@ -64,7 +72,7 @@ class CoreContext {
   void set_node_states(const std::vector<replica::CatalogState::Node>& nodes);
   // Returns true if audit entries are written to kAuditTopic. Only then is that topic protected from clients.
   // Otherwise a topic with that name is an ordinary topic.
-  [[nodiscard]] bool has_audit_topic() const { return options_.audit_topic; }
+  [[nodiscard]] bool has_audit_topic() const { return audit_.has_topic(); }
 
   // Returns true if this node needs up-to-date users and ACLs to serve clients.
   [[nodiscard]] bool is_secured() const;
@@ -107,9 +115,13 @@ class CoreContext {
   Limits limits_;
   Audit audit_;
   Router& router_;
-  const BrokerOptions file_options_;
+  const catalog::NodeOptions file_options_;
+  const catalog::Settings file_values_;
+  BrokerOptions static_options_;
   BrokerOptions options_;
+  std::uint64_t settings_version_ = 0;
   catalog::Settings reported_settings_;  // the dynamic settings already written to the server log
+  catalog::Settings reported_base_;      // the same for the base values
   ClusterView cluster_;
   std::vector<replica::RaftGroup*> local_groups_;
   const bool knows_clients_;  // True if a listener requires authentication or accepts client certificates.

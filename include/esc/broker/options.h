@@ -122,8 +122,6 @@ struct BrokerOptions : catalog::NodeOptions {
   // enforces them until it has one.
   bool enforces_without_catalog = false;
   TokenValidator* tokens = nullptr;  // null if the node has no token issuer
-  bool audit = false;                // enables the audit log (audit.h)
-  bool audit_topic = false;          // also writes audit entries to a topic
   std::uint32_t request_bytes_max = 8 * 1024 * 1024;
   std::uint32_t connection_requests_max = 256;
   std::uint32_t connection_bytes_max = 8 * 1024 * 1024;
@@ -146,10 +144,11 @@ struct BrokerOptions : catalog::NodeOptions {
   // How long a client request may wait for a Raft group to elect a leader. A normal election takes less time.
   Nanos leader_timeout = 500 * kMillisecond;
   catalog::TransferLimits catalog_transfer;
-  coord::Options groups_options;  // consumer group options
-  txn::Options transactions;
+  std::uint32_t group_command_bytes_max = coord::Options().command_bytes_max;
   BugInjection<InjectedBug> injected_bug;
   BugInjection<controller::InjectedBug> controller_bug;
+  BugInjection<coord::InjectedBug> coordinator_bug;
+  BugInjection<txn::InjectedBug> transaction_bug;
 
   // Returns the size of a table that is indexed by Raft group id and includes those that may be added.
   [[nodiscard]] std::uint32_t groups_capacity() const { return std::max(groups, catalog::kRaftGroupsMax); }

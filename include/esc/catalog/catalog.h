@@ -92,6 +92,10 @@ class Catalog {
   // Returns the dynamic settings, keyed by the node or consumer group to which they belong.
   [[nodiscard]] const std::map<SettingsOwner, Settings>& settings() const { return settings_; }
   [[nodiscard]] const Settings& settings_of(const SettingsOwner& owner) const;
+  [[nodiscard]] const Policy& policy() const { return policy_; }
+  // Returns the index of the last command::SetPolicy, or 0 if the cluster has not adopted a policy.
+  [[nodiscard]] Index policy_index() const { return policy_index_; }
+  [[nodiscard]] bool has_policy() const { return policy_index_ != Index(0); }
   // Returns the explicitly set leader preferences, sorted by Raft group id.
   [[nodiscard]] const std::vector<LeaderPreference>& leader_preferences() const {
     return leader_preferences_;
@@ -166,6 +170,7 @@ class Catalog {
   template <class Command>
   CatalogChange apply_change(command::Fenced<Command> fenced);
   CatalogChange apply_change(const command::ForgetTopics& command);
+  CatalogChange apply_change(command::SetPolicy command);
   // Returns the origins of the topics that mirrors have created.
   [[nodiscard]] std::vector<std::pair<TopicId, TopicSource>> topic_sources() const;
   void load_level_4(ByteReader& reader);
@@ -185,6 +190,8 @@ class Catalog {
   NodeList nodes_;
   std::vector<NodeId> draining_;
   std::map<SettingsOwner, Settings> settings_;
+  Policy policy_;
+  Index policy_index_;
   std::vector<LeaderPreference> leader_preferences_;
   std::map<RaftGroupId, Placement> placements_;
   RaftGroupCount groups_;

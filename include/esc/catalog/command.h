@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <compare>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -64,6 +65,20 @@ struct SettingsOwner {
   std::string name;
   auto operator<=>(const SettingsOwner&) const = default;
   static void describe(auto& fields, auto& self) { fields(self.type, self.name); }
+};
+
+// The values that each node's configuration file has for the policy keys (esc/settings/policy.h).
+using FileValues = std::map<NodeId, Settings>;
+
+// What the cluster has taken from the configuration files of its nodes (policy.h).
+struct Policy {
+  Settings base{};  // only the values that differ from the built-in defaults
+  // The members at the time of the adoption whose files are not yet merged into `base`.
+  std::vector<NodeId> awaited{};
+  FileValues files{};
+
+  bool operator==(const Policy&) const = default;
+  static void describe(auto& fields, auto& self) { fields(self.base, self.awaited, self.files); }
 };
 
 // The nodes of a Raft group in the order of preference for leadership, as set by an administrator.
@@ -388,6 +403,13 @@ struct PromoteWithHold {
   static void describe(auto& fields, auto& self) { fields(self.promote); }
 };
 
+// Replaces the base values, the awaited nodes, and the files of the nodes that the command has. This command
+// requires feature level 5.
+struct SetPolicy {
+  Policy policy;
+  static void describe(auto& fields, auto& self) { fields(self.policy); }
+};
+
 }  // namespace command
 
 // The first byte of an encoded command is the 1-based position of its type in this list. New commands must
@@ -401,7 +423,8 @@ using CatalogCommand =
                  command::SetMirror, command::DeleteMirror, command::CreateCopy, command::Promote,
                  command::UpdateCopy, command::CopyAccess, command::Fenced<command::DeleteTopic>,
                  command::Fenced<command::SetOverrides>, command::Fenced<command::SetSettings>,
-                 command::ForgetTopics, command::PromoteWithHold>;
+                 command::ForgetTopics, command::PromoteWithHold, command::SetPolicy,
+                 command::Fenced<command::SetPolicy>>;
 
 [[nodiscard]] std::vector<std::byte> encode(const CatalogCommand& command);
 // Returns nullopt if the command cannot be decoded, which means that a later release wrote it.

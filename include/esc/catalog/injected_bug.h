@@ -1,4 +1,4 @@
-// Deliberate bugs that the simulator injects into the planner and the validation (esc/base/bug_injection.h).
+// Deliberate bugs that the simulator injects into the rules of this module (esc/base/bug_injection.h).
 #pragma once
 
 #include <cstdint>
@@ -21,6 +21,9 @@ enum class InjectedBug : std::uint8_t {
   free_space_ignored,    // moves replicas to nodes without disk space
   large_group_kept,      // does not split a Raft group that is too large for the disks
   busy_core_ignored,     // does not split a Raft group whose core is busy
+  last_file_decides,     // adopts the policy of one file instead of merging the files
+  one_edit_decides,      // takes the edit of one file as if all files had it
+  own_file_decides,      // lets a node use its own file instead of the base values
 };
 
 }  // namespace esc::catalog

@@ -11,6 +11,7 @@
 #include "esc/base/node_record.h"
 #include "esc/catalog/injected_bug.h"
 #include "esc/settings/node_settings.h"
+#include "esc/settings/policy.h"
 
 namespace esc::catalog {
 
@@ -18,15 +19,16 @@ using settings::TopicSettings;
 
 struct NodeOptions : settings::NodeSettings {
   NodeId node{1};
-  std::vector<NodeRecord> nodes;  // all nodes, including this one; empty for a single node
-  std::string rack;               // this node's rack; empty if the configuration file names none
-  std::string cluster_id;         // the id that is reported to clients
-  std::vector<std::string> administrator_groups;  // user groups whose members are administrators
-  std::uint32_t groups = 1;                       // the number of Raft groups that this node has opened
-  std::uint32_t later_groups = 0;                 // how many of them were added after the cluster's bootstrap
+  std::vector<NodeRecord> nodes;   // all nodes, including this one; empty for a single node
+  std::string rack;                // this node's rack; empty if the configuration file names none
+  std::string cluster_id;          // the id that is reported to clients
+  std::uint32_t groups = 1;        // the number of Raft groups that this node has opened
+  std::uint32_t later_groups = 0;  // how many of them were added after the cluster's bootstrap
   // True if the configuration leaves the number of Raft groups to the cluster.
   bool automatic_group_count = false;
   std::vector<settings::FileSetting> file_settings;
+  // The keys that the configuration sets. The list may omit those whose values differ from their defaults.
+  std::vector<std::string_view> written_keys;
   BugInjection<InjectedBug> catalog_bug;
 
   // Returns the number of Raft groups that were created at bootstrap. Only these store consumer groups.
@@ -38,6 +40,8 @@ struct NodeOptions : settings::NodeSettings {
     record.rack = rack;
     return record;
   }
+  // The object must have the values of the configuration file.
+  [[nodiscard]] settings::Overrides file_values() const { return settings::file_values(*this, written_keys); }
   // Returns the value of a key of the configuration file, or an empty string for an unknown key.
   [[nodiscard]] std::string_view of_file(std::string_view key) const {
     const auto found =

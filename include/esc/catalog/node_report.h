@@ -12,6 +12,7 @@
 #include "esc/base/fence.h"
 #include "esc/base/ids.h"
 #include "esc/base/units.h"
+#include "esc/settings/overrides.h"
 
 namespace esc::catalog {
 
@@ -72,9 +73,10 @@ struct NodeReport {
   Index catalog_index{};
   Term catalog_term{};           // see FeedStatus::term
   std::uint8_t file_factor = 0;  // the replication factor in the sender's configuration file, or 0
-  // describe() omits the next two fields, which release 0.4.0 does not send.
+  // describe() omits the next three fields, which release 0.4.0 does not send.
   LeaseState lease = LeaseState::changing;
-  Fence catalog_fence{};  // of the catalog that the sender offers
+  Fence catalog_fence{};                             // of the catalog that the sender offers
+  std::optional<settings::Overrides> file_values{};  // see settings::file_values()
 
   bool operator==(const NodeReport&) const = default;
   static void describe(auto& fields, auto& self) {

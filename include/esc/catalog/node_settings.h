@@ -1,7 +1,8 @@
 // Connects the module `settings` with the catalog, which stores the dynamic settings of the cluster, of
 // single nodes and of consumer groups.
 //
-// The parameter `of_file` holds the options from the configuration file, without dynamic settings.
+// The parameter `of_file` holds the options from the configuration file and the cluster's base values
+// (policy.h), without dynamic settings.
 #pragma once
 
 #include <cstdint>
@@ -24,10 +25,10 @@ inline constexpr std::string_view kAuthorizationKey = "kafka.rights";
 [[nodiscard]] bool is_about_access(std::string_view key);
 // Returns true if a dynamic node setting is the default of a topic setting.
 [[nodiscard]] bool is_topic_default(std::string_view key);
-// Returns true if a topic setting, or a topic default, decides which records retention or compaction keep.
+// Returns true if a setting of a topic or a node decides which data is kept.
 [[nodiscard]] bool is_about_cleanup(std::string_view key);
 
-// Fails if `value` is less strict than the configuration file, which then applies instead.
+// Fails if `value` is less strict than the configuration files, whose value then applies instead.
 [[nodiscard]] Status check_against_file(const NodeOptions& of_file, std::string_view name,
                                         std::string_view value);
 
@@ -39,7 +40,7 @@ inline constexpr std::string_view kAuthorizationKey = "kafka.rights";
 // The result points into the catalog.
 [[nodiscard]] settings::DynamicSettings dynamic_settings(const Catalog& catalog, NodeId node);
 // Returns the effective settings of a consumer group.
-[[nodiscard]] settings::GroupSettings group_settings(const Catalog& catalog, ConsumerTimes of_file,
+[[nodiscard]] settings::GroupSettings group_settings(const Catalog& catalog, const NodeOptions& options,
                                                      std::string_view group);
 
 }  // namespace esc::catalog

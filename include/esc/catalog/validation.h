@@ -27,7 +27,6 @@ enum class Limit : std::uint8_t { topics, partitions, users, acls, quotas, setti
 struct ValidationContext {
   const NodeOptions& options;         // with dynamic settings
   const NodeOptions& file_options;    // without dynamic settings
-  ConsumerTimes consumer_times{};     // from the configuration file
   bool token_may_administer = false;  // a token can make a client an administrator
   FeatureLevel level{};
   WallMs now = 0;

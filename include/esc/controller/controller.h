@@ -43,6 +43,8 @@ class Controller final : public catalog::Feed {
   [[nodiscard]] bool idle() const;
   [[nodiscard]] bool leading() const;
   [[nodiscard]] BalanceStatus balance_status() const;
+  // Describes where the nodes disagree on a policy key. Only the leader returns anything.
+  [[nodiscard]] std::vector<std::string> policy_differences() const;
   // Returns true if a new cluster is about to set its initial feature level.
   [[nodiscard]] bool initial_level_pending() const;
 

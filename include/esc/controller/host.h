@@ -22,10 +22,8 @@ struct Host {
   obs::LogSource& log;
   peer::Rpc& rpc;
   const catalog::NodeOptions& options;       // with dynamic settings and the current number of Raft groups
-  const catalog::NodeOptions& file_options;  // from the configuration file
-  ConsumerTimes consumer_times;              // from the configuration file
+  const catalog::NodeOptions& file_options;  // without dynamic settings
   bool accepts_tokens = false;
-  bool token_may_administer = false;
   BugInjection<InjectedBug> injected_bug;
 
   std::function<std::uint32_t()> cores;

@@ -111,9 +111,12 @@ struct NodeFeatureLevel {
 // Lists the feature levels of the nodes, and optionally raises that of the cluster.
 struct FeatureLevelRequest : Operation, ListNode<FeatureLevelRequest> {
   bool finalize = false;
+  bool confirmed = false;  // the operator accepts the `differences`
   wire::ErrorCode code = wire::ErrorCode::none;
   std::string message;
-  std::vector<NodeFeatureLevel> nodes;  // the result, with all nodes sorted by id
+  std::vector<NodeFeatureLevel> nodes;   // the result, with all nodes sorted by id
+  std::vector<std::string> differences;  // see catalog::AdoptionPreview
+  bool is_proposed = false;
 };
 
 // What the planner is doing, for operators (catalog::Plan).

@@ -51,6 +51,7 @@ class Coordinator {
   Coordinator& operator=(Coordinator&&) noexcept;
 
   [[nodiscard]] const Options& options() const;
+  void set_options(const Options& options);
   // Sets the monotonic time that all later calls use. Only a leader needs it. The coordinator does not use
   // the node's wall clock.
   void set_time(Nanos now, WallMs wall_ms);
@@ -115,8 +116,8 @@ class Coordinator {
   // --- Timers ---
 
   // Handles session timeouts, rebalance timeouts and offset expiration. The wall-clock time `wall_ms` is used
-  // only to compute the cutoff time for expired offsets.
-  void tick(WallMs wall_ms);
+  // only to compute the cutoff time for expired offsets. Without `may_expire`, all offsets stay.
+  void tick(WallMs wall_ms, bool may_expire = true);
   [[nodiscard]] Nanos next_deadline() const;
 
   // Returns the responses that became ready since the last call.

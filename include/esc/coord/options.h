@@ -19,6 +19,8 @@ enum class InjectedBug : std::uint8_t {
   groups_not_saved,       // omits the state from checkpoints
 };
 
+inline constexpr std::size_t kOffsetMetadataBytesMax = 4096;
+
 struct Options {
   Nanos initial_rebalance_delay = 3 * kSecond;
   std::int32_t session_timeout_ms_min = 6'000;
@@ -29,16 +31,15 @@ struct Options {
   // The size limit of one command in the Raft log. All members and assignments of a group must fit into one
   // command.
   std::uint32_t command_bytes_max = 768 * 1024;
-  std::uint32_t offset_metadata_bytes_max = 4096;
   // Offsets expire this long after their group becomes empty. In an active group, the offsets of a topic
   // without subscribers expire this long after their last commit.
   std::int64_t offsets_retention_ms = 604'800'000;
   Nanos expire_interval = 600 * kSecond;
   Nanos new_member_timeout = 300 * kSecond;  // a new member is removed if its first join takes longer
-  ConsumerTimes consumer_times;
+  ConsumerTimes consumer_times{};
   // Returns the timing settings of one group. If the function is unset, all groups use consumer_times.
-  std::function<ConsumerTimes(std::string_view group)> own_consumer_times;
-  BugInjection<InjectedBug> injected_bug;
+  std::function<ConsumerTimes(std::string_view group)> own_consumer_times{};
+  BugInjection<InjectedBug> injected_bug{};
 };
 
 }  // namespace esc::coord

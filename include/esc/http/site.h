@@ -66,7 +66,6 @@ struct SiteOptions {
   bool tls = false;                     // true if the HTTP port uses TLS
   oauth::Issuers* issuers = nullptr;    // outlives the site; null if the node accepts no tokens
   WallMs sso_session_ms = 0;            // the lifetime of a session after single sign-on
-  std::vector<std::string> administrator_groups{};
 };
 
 [[nodiscard]] std::shared_ptr<ops::HttpSite> make_site(SiteOptions options);

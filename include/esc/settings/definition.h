@@ -8,6 +8,7 @@
 #include <span>
 #include <string_view>
 
+#include "esc/base/feature_level.h"
 #include "esc/base/units.h"
 
 namespace esc::settings {
@@ -50,9 +51,17 @@ struct Type {
 // What a value applies to.
 enum class Scope : std::uint8_t {
   node,     // one node, so the nodes may have different values
-  cluster,  // the whole cluster, so all nodes should have the same value
+  cluster,  // the whole cluster, so all nodes use the same value (policy.h)
   topic,    // one topic; the default for all topics is a value for the whole cluster
   group     // one consumer group; the default for all consumer groups is a value for the whole cluster
+};
+
+// The value that the cluster adopts if its nodes have different ones.
+enum class Merge : std::uint8_t {
+  largest,   // -1 means no limit, and a later choice is larger than an earlier one
+  smallest,  // for a lower bound, or for a boolean that allows something
+  common,    // the elements that all values have, in a list with semicolons
+  none       // no value is safer than another
 };
 
 struct SpecialValue {
@@ -66,11 +75,12 @@ struct Definition {
   Type type{};
   std::string_view help{};
   Scope scope = Scope::node;
+  Merge merge = Merge::largest;
 
-  std::string_view node_name{};     // the dynamic node setting that holds the default of a topic setting
+  std::string_view node_name{};     // the dynamic node setting that holds the default of this setting
   std::string_view file_key{};      // the key of the configuration file that a dynamic setting overrides
   std::optional<Type> file_type{};  // the type of `file_key`, if it differs from `type`
-  // Kafka's broker settings that correspond to the key of the file, if they are not dynamic here.
+  // Kafka's broker settings that have another name here.
   std::array<std::string_view, 2> kafka_names{};
 
   // A setting without an effect is only validated, stored and shown, so that tools can read back what they
@@ -79,14 +89,14 @@ struct Definition {
   std::optional<std::string_view> default_text{};
   std::string_view fixed_because{};  // if not empty, only `default_text` is accepted, for this reason
 
-  bool is_secret = false;           // the value is never shown
-  bool is_mirrored = true;          // a mirror copies this topic setting from its source
-  bool decides_cleanup = false;     // the value decides which records retention or compaction keep
-  bool decides_access = false;      // only an administrator may change the value
-  bool rejects_node_value = false;  // the dynamic setting cannot be set for a single node
-  bool survives_replacement =
-      false;                     // AlterConfigs keeps the value, because tools omit what they do not know
-  bool file_is_minimum = false;  // a dynamic value applies only if it is a later choice than the file's
+  bool is_secret = false;        // the value is never shown
+  bool is_mirrored = true;       // a mirror copies this topic setting from its source
+  bool decides_cleanup = false;  // the value decides which records, offsets or transactional ids are kept
+  bool decides_access = false;   // only an administrator may change the value
+  // AlterConfigs keeps the value, because tools omit what they do not know.
+  bool survives_replacement = false;
+  bool file_is_minimum = false;  // another value applies only if it is a later choice than the file's
+  FeatureLevel dynamic_since{};  // below this feature level, only the file can set the node setting
 
   // For the console's forms.
   std::string_view category{};

@@ -50,7 +50,7 @@ using NodeKey = Key<NodeSettings>;
 // The topic settings are in the order of the console's form.
 [[nodiscard]] std::span<const TopicKey> topic_keys();
 [[nodiscard]] std::span<const GroupKey> group_keys();
-// The dynamic node settings include the topic defaults, whose scope is Scope::topic.
+// The dynamic node settings include the defaults of topics and consumer groups, which keep their scope.
 [[nodiscard]] std::span<const NodeKey> node_keys();
 
 // These functions take the name under which the catalog stores a setting (migration::stored_setting_name),

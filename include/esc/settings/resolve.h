@@ -3,7 +3,8 @@
 // configuration file, and the built-in default.
 //
 // Stored values were validated before they were proposed. Keys that this release does not know are skipped.
-// The parameter `of_file` holds the values of the configuration file, without dynamic settings.
+// The parameter `of_file` holds the values of the configuration file and the cluster's base values
+// (policy.h), without dynamic settings.
 #pragma once
 
 #include <cstdint>
@@ -57,7 +58,8 @@ struct Setting {
 [[nodiscard]] std::vector<Setting> describe_topic(const TopicSettings& of_file,
                                                   const DynamicSettings& dynamic, const Overrides& overrides,
                                                   const TopicSettings& effective);
-[[nodiscard]] std::vector<Setting> describe_group(const GroupSettings& of_file, const Overrides& overrides);
+[[nodiscard]] std::vector<Setting> describe_group(const GroupSettings& of_file,
+                                                  const DynamicSettings& dynamic, const Overrides& overrides);
 // The result has the defaults for new topics, and the keys of the file that no dynamic setting overrides.
 [[nodiscard]] std::vector<Setting> describe_node(const NodeSettings& of_file,
                                                  std::span<const FileSetting> file_settings,

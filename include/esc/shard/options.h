@@ -40,7 +40,6 @@ struct ShardOptions {
   std::uint16_t peer_listen_port = 0;
   std::string cluster_secret;           // shared by all nodes, proves membership in the handshake
   std::string previous_cluster_secret;  // also accepted during a secret rotation; may be empty
-  tls::LinkPolicy peer_tls = tls::LinkPolicy::off;
   std::string data_directory;
   std::string wal_directory;
   replica::RaftGroupOptions group;  // template; the shard sets each Raft group's id, paths and memory

@@ -48,6 +48,10 @@ class TlsTransport final : public io::Transport {
   static void abandon(io::AcceptedSocket socket);
 
   [[nodiscard]] const LinkSecurity& security() const { return security_; }
+  // A stricter policy closes the plaintext connections, so that their owners connect again.
+  void set_policy(LinkPolicy policy) {
+    if (policy != security_.policy) change_policy(policy);
+  }
 
   [[nodiscard]] Result<std::uint16_t> listen(const std::string& host, std::uint16_t port,
                                              io::AcceptHandler& handler) override;
@@ -83,6 +87,7 @@ class TlsTransport final : public io::Transport {
     Nanos until = 0;
   };
 
+  void change_policy(LinkPolicy policy);
   // Returns an unused Link, creating one if necessary. This call does not remove the Link from free_.
   [[nodiscard]] Link& next_link();
   // Returns the connection, or null if the id is stale.
@@ -98,7 +103,7 @@ class TlsTransport final : public io::Transport {
   io::Clock& clock_;
   obs::LogSource log_;
   obs::LogLimiter limiter_;
-  const LinkSecurity security_;
+  LinkSecurity security_;
   const std::unique_ptr<LinkKeys> keys_;
   // Runs handshake computations on another thread.
   const StepExecutor give_away_;

@@ -28,7 +28,6 @@ void MetadataReceiver::receive(MetadataCall& call) {
     const Status status = context_.cluster().load(change.bytes);
     ESC_ASSERT_MSG(status.has_value(), "cannot decode the catalog that this process encoded");
     adopt_settings();
-    clients_.users_changed();
     notify_all_partitions();
     budgets_.update_all();
   } else {
@@ -48,6 +47,7 @@ void MetadataReceiver::receive(MetadataCall& call) {
 bool MetadataReceiver::adopt_settings() {
   const bool new_defaults = context_.adopt_settings();
   clients_.watch_idle();
+  clients_.users_changed();  // the administrators may have changed
   return new_defaults;
 }
 

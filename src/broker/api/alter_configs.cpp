@@ -133,7 +133,7 @@ void Draft::add(Operation operation, std::string_view name, wire::NullableString
   const bool with_value = value && operation != Operation::remove;
   // The controller checks its own file, which may differ from this node's.
   if (with_value && may_change_access) {
-    if (const Status status = catalog::check_against_file(context.file_options(), key, *value); !status)
+    if (const Status status = catalog::check_against_file(context.static_options(), key, *value); !status)
       admin_request.reject(wire::ErrorCode::invalid_config, status.error().message);
   }
   wanted.changes.push_back(

@@ -90,7 +90,7 @@ bool resolve_commit(CoreContext& context, Request& request, const Asked& asked, 
   call.topics = request.memory.allocate<typename Response::Topic>(asked.topics.size());
   call.partitions = request.memory.allocate<typename Response::Partition>(count);
   if (count > 0 && (call.topics.data() == nullptr || call.partitions.data() == nullptr)) return false;
-  const std::size_t metadata_max = context.options().groups_options.offset_metadata_bytes_max;
+  const std::size_t metadata_max = coord::kOffsetMetadataBytesMax;
   const Access access(context, request);
   const wire::ErrorCode group_denial = access.check_group(auth::Operation::read, asked.group_id);
   if (call.answer.code == wire::ErrorCode::none) call.answer.code = group_denial;

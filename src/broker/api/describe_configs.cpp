@@ -103,8 +103,10 @@ void handle_describe_configs(Broker& broker, Request& request) {
       const catalog::Settings& own = broker.context().cluster().catalog().settings_of(
           {.type = catalog::kResourceGroup, .name = std::string(name)});
       results[i].configs = describe_as(resource, &own, [&] {
-        return settings::describe_group({.times = broker.context().options().groups_options.consumer_times},
-                                        own);
+        const BrokerOptions& of_file = broker.context().static_options();
+        return settings::describe_group(
+            of_file.group_defaults,
+            catalog::dynamic_settings(broker.context().cluster().catalog(), of_file.node), own);
       });
     } else if (resource.resource_type != catalog::kResourceBroker) {
       reject(wire::ErrorCode::invalid_request,

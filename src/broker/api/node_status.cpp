@@ -52,6 +52,7 @@ struct Pace {
   std::uint64_t fetched_bytes = 0;
   std::vector<StatusResponse::Core> cores{};
   controller::BalanceStatus balance{};
+  std::vector<std::string> policy_differences{};
   std::vector<TopicDeletion> deletions{};
 };
 
@@ -166,6 +167,7 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
         describe_groups(target, room);
         Pace pace = measure(target.context());
         pace.balance = target.balance_status();
+        pace.policy_differences = target.policy_differences();
         pace.deletions = due_deletions(target.context());
         return pace;
       },
@@ -173,6 +175,7 @@ void report_status(Broker& broker, Request& request, CanaryOutcomes canaries, Sh
        sections = std::move(sections)](const auto& cores) {
         Pace total;
         total.balance = cores[kControllerCore.value()].answer.balance;
+        total.policy_differences = cores[kControllerCore.value()].answer.policy_differences;
         for (const auto& core : cores) {
           total.disk.direct_writes += core.answer.disk.direct_writes;
           total.disk.direct_write_ns += core.answer.disk.direct_write_ns;
@@ -331,6 +334,10 @@ void respond(Broker& broker, Request& request, std::span<StatusResponse::Group> 
   response.balance_state = total.balance.state;
   response.balance_activity = total.balance.activity;
   response.balance_obstacles = obstacles;
+  const std::vector<wire::String> differences(total.policy_differences.begin(),
+                                              total.policy_differences.end());
+  if (access.allows(auth::Operation::describe_configs, auth::ResourceType::cluster, auth::kClusterName))
+    response.policy_differences = differences;
   if (options.inspector != nullptr) options.inspector->describe_process(response);
   respond_with_sections(broker, request, response, sections);
 }

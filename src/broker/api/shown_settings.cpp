@@ -6,14 +6,14 @@ namespace esc::broker {
 
 std::vector<Setting> settings_of_topic(const CoreContext& context, const settings::TopicSettings& effective,
                                        const catalog::Settings& overrides) {
-  const BrokerOptions& of_file = context.file_options();
+  const BrokerOptions& of_file = context.static_options();
   return describe_topic(of_file.topic_defaults,
                         catalog::dynamic_settings(context.cluster().catalog(), of_file.node), overrides,
                         effective);
 }
 
 std::vector<Setting> settings_of_node(const CoreContext& context, bool own) {
-  const BrokerOptions& of_file = context.file_options();
+  const BrokerOptions& of_file = context.static_options();
   const auto [of_node, of_cluster] = catalog::dynamic_settings(context.cluster().catalog(), of_file.node);
   const catalog::Settings none;
   std::vector<Setting> all =

@@ -30,6 +30,7 @@ void handle_upgrade(Broker& broker, Request& request) {
   auto admin_request = std::make_unique<FeatureLevelCall>();
   admin_request->request = &request;
   admin_request->finalize = asked->finalize;
+  admin_request->confirmed = asked->confirmed;
   Router& router = broker.context().router();
   router.call<&ControllerClient::request_levels, &upgrade_request_done>(kControllerCore,
                                                                         std::move(admin_request));
@@ -56,6 +57,11 @@ void upgrade_request_done(Broker& broker, const FeatureLevelCall& admin_request)
   response.level_max = number(kFeatureLevelMax);
   response.nodes = nodes;
   response.brings = brings;
+  const std::vector<wire::String> differences(admin_request.differences.begin(),
+                                              admin_request.differences.end());
+  if (Access(broker.context(), *admin_request.request)
+          .allows(auth::Operation::describe_configs, auth::ResourceType::cluster, auth::kClusterName))
+    response.differences = differences;
   broker.request_manager().respond(*admin_request.request, response);
 }
 

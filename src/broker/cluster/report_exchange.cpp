@@ -113,8 +113,9 @@ catalog::NodeReport ReportExchange::own_report() const {
   catalog::NodeReport report{.wall_ms = context_.env().clock.wall_ms(),
                              .data_disk = {disks.data.total_bytes, disks.data.free_bytes},
                              .wal_disk = {disks.log.total_bytes, disks.log.free_bytes},
-                             .file_factor = context_.file_options().replication_factor,
-                             .lease = lease_.state()};
+                             .file_factor = context_.static_options().replication_factor,
+                             .lease = lease_.state(),
+                             .file_values = context_.file_values()};
   const ClusterView& cluster = context_.cluster();
   const bool always_offers = cluster.level() >= kLevelOfFences &&
                              context_.options().injected_bug != InjectedBug::catalog_not_relayed;

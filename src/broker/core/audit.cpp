@@ -1,5 +1,8 @@
 #include "esc/broker/audit.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "esc/base/text.h"
 #include "esc/io/clock.h"
 
@@ -17,8 +20,14 @@ constexpr std::size_t kForTopicMax = 5000;
 
 }  // namespace
 
+void Audit::configure(bool to_log, bool to_topic) {
+  const Mode wanted = to_topic ? Mode::topic : to_log ? Mode::log : Mode::off;
+  if (std::exchange(wanted_, wanted) != wanted) wanted_at_ = clock_.now();
+  mode_ = std::max(mode_, wanted);
+}
+
 void Audit::note(const ClientIdentity& client, const AuditedAction& deed) {
-  if (!on_) return;
+  if (!on()) return;
   Line line{.act = std::string(deed.act),
             .result = std::string(deed.result),
             .principal = std::string(cut(client.principal, kAuditBytesShown)),
@@ -38,6 +47,7 @@ void Audit::note(const ClientIdentity& client, const AuditedAction& deed) {
 }
 
 void Audit::do_work(Nanos now) {
+  if (mode_ != wanted_ && now - wanted_at_ >= kEndsAfter) mode_ = wanted_;
   if (seen_.empty() || now < next_look_) return;
   next_look_ = now + kAuditLookEvery;
   std::erase_if(seen_, [&](const auto& each) {
@@ -64,8 +74,8 @@ void Audit::write(const Line& line, std::uint64_t times) {
     log();
   else
     log(obs::Field("operation", std::string_view(line.operation)));
-  if (missing_ == nullptr) return;
-  if (for_topic_.size() >= kForTopicMax) return missing_->add(1);
+  if (!has_topic()) return;
+  if (for_topic_.size() >= kForTopicMax) return missing_.add(1);
   for_topic_.push_back({.time = clock_.wall_ms(), .line = line, .times = times});
 }
 

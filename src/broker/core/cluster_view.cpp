@@ -70,7 +70,11 @@ void ClusterView::route_split() {
 }
 
 bool ClusterView::takes_access_settings() {
-  catalog::Settings now;
+  catalog::Settings now = catalog_.policy().base;
+  std::erase_if(now, [](const auto& setting) {
+    const settings::Definition* const key = settings::find_overriding_key(setting.first);
+    return key == nullptr || !key->decides_access;
+  });
   for (const auto& setting : catalog_.settings_of(catalog::settings_of_all_nodes()))
     if (catalog::is_about_access(setting.first)) now.push_back(setting);
   if (now == access_settings_) return false;

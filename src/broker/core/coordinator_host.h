@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <type_traits>
 #include <utility>
 
 #include "esc/broker/core_context.h"
@@ -18,16 +19,27 @@ namespace esc::broker {
 template <class Coordinator>
 class CoordinatorHost : public replica::StateMachine {
  public:
-  CoordinatorHost(CoreContext& context, logfmt::EntryKind kind, StateTable table, Coordinator coordinator)
-      : StateMachine(kind, table), context_(context), coordinator_(std::move(coordinator)) {}
+  using Options = std::remove_cvref_t<decltype(std::declval<Coordinator>().options())>;
+  using MakeOptions = Options (*)(const CoreContext&);
+
+  // `rest` are the coordinator's constructor arguments after its options.
+  template <class... Rest>
+  CoordinatorHost(CoreContext& context, logfmt::EntryKind kind, StateTable table, MakeOptions make_options,
+                  const Rest&... rest)
+      : StateMachine(kind, table),
+        context_(context),
+        make_options_(make_options),
+        coordinator_(make_options(context), rest...) {}
 
   // On a follower, the coordinator has only the committed state.
   [[nodiscard]] Coordinator& coordinator() { return coordinator_; }
   [[nodiscard]] const Coordinator& coordinator() const { return coordinator_; }
 
-  // Passes any leadership change and the current time to the coordinator. Returns true if it may serve
-  // requests.
+  // Passes any leadership change, new settings and the current time to the coordinator. Returns true if it
+  // may serve requests.
   bool refresh() {
+    if (std::exchange(settings_version_, context_.settings_version()) != context_.settings_version())
+      coordinator_.set_options(make_options_(context_));
     if (role_ == Role::deposed || (role_ == Role::leader && context_.shutting_down())) {
       role_ = Role::follower;
       coordinator_.lost_leadership();
@@ -86,6 +98,8 @@ class CoordinatorHost : public replica::StateMachine {
   }
 
   CoreContext& context_;
+  const MakeOptions make_options_;
+  std::uint64_t settings_version_ = 0;
   Coordinator coordinator_;
   replica::CommandLog* log_ = nullptr;  // set while the replica leads
   Role role_ = Role::follower;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "esc/catalog/placement.h"
+#include "esc/catalog/policy.h"
 #include "esc/catalog/replication_factor.h"
 #include "esc/controller/catalog_lease.h"
 #include "settings.h"
@@ -30,10 +31,11 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
       denials_(log, env.clock, metrics_.denials, /*list_only=*/false),
       omissions_(log, env.clock, metrics_.denials, /*list_only=*/true),
       limits_(log, metrics),
-      audit_(log, env.clock, metrics_.audit_dropped, options.audit,
-             options.audit_topic ? &metrics_.audit_missing : nullptr),
+      audit_(log, env.clock, metrics_.audit_dropped, metrics_.audit_missing),
       router_(router),
       file_options_(options),
+      file_values_(options.file_values()),
+      static_options_(options),
       options_(options),
       cluster_(options.topic_defaults, router.group_table(), known_nodes(options), options.node),
       knows_clients_(std::ranges::any_of(options.listener_rules,
@@ -41,6 +43,7 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
                                            return rules.requires_authentication || rules.takes_certificates;
                                          })),
       started_at_(env.clock.now()) {
+  audit_.configure(options.audit, options.audit_topic);
   cluster_.raise_group_count(options.groups);
   cluster_.set_current(options.nodes.size() <= 1);
 }
@@ -58,7 +61,7 @@ void CoreContext::remove_group(RaftGroupId id) {
 }
 
 void CoreContext::raise_group_count(catalog::RaftGroupCount count) {
-  ESC_ASSERT(count.groups <= file_options_.groups_capacity() &&
+  ESC_ASSERT(count.groups <= static_options_.groups_capacity() &&
              count.groups - count.later == options_.first_groups());
   options_.groups = count.groups;
   options_.later_groups = count.later;
@@ -120,11 +123,18 @@ bool CoreContext::is_secured() const {
 
 bool CoreContext::adopt_settings() {
   const obs::LogLevel log_level = options_.log_level;
+  const catalog::Catalog& catalog = cluster_.catalog();
+  ++settings_version_;
+  static_cast<settings::NodeSettings&>(static_options_) = catalog::static_settings(catalog, file_options_);
   static_cast<settings::NodeSettings&>(options_) =
-      resolve(file_options_, catalog::dynamic_settings(cluster_.catalog(), options_.node));
-  if (options_.enforces_without_catalog && cluster_.catalog().applied() == Index(0))
+      resolve(static_options_, catalog::dynamic_settings(catalog, options_.node));
+  if (options_.enforces_without_catalog && catalog.applied() == Index(0))
     options_.authorization = settings::AuthorizationMode::on;
-  if (is_controller_core()) log_settings(log_, file_options_, cluster_.catalog(), reported_settings_);
+  if (is_controller_core()) {
+    log_settings(log_, static_options_, catalog, reported_settings_);
+    log_base_values(log_, file_values_, static_options_, reported_base_);
+  }
+  audit_.configure(options_.audit, options_.audit_topic);
   if (options_.log_level != log_level) log_.set_level(options_.log_level);
   return cluster_.set_defaults(options_.topic_defaults);
 }

@@ -3,7 +3,8 @@
 #include <algorithm>
 
 #include "esc/migration/setting_names.h"
-#include "esc/settings/key.h"
+#include "esc/settings/policy.h"
+#include "esc/settings/value.h"
 
 namespace esc::broker {
 
@@ -61,6 +62,27 @@ void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catal
               {"in_file", of_file.of_file(key == nullptr ? "" : key->file_key)},
               {"cause",
                "a dynamic setting overrides the configuration file; use esctl config to show or remove it"}});
+  }
+  told = std::move(now);
+}
+
+void log_base_values(obs::LogSource& log, const catalog::Settings& file,
+                     const settings::NodeSettings& in_force, catalog::Settings& told) {
+  catalog::Settings now;
+  for (const settings::NodeKey& key : settings::node_keys()) {
+    if (!has_base_value(key) || value_of(key, in_force) == file_value(key, file)) continue;
+    const auto& setting = now.emplace_back(key.file_key, readable(key, value_of(key, in_force)));
+    if (std::ranges::contains(told, setting)) continue;
+    if (const std::string* const own = settings::find_setting(file, key.file_key)) {
+      log.warn("setting_ignored",
+               {{"name", key.file_key},
+                {"value", setting.second},
+                {"in_file", readable(key, *own)},
+                {"cause", "the cluster has another value than this node's configuration"},
+                {"fix", "write the same value into the file of every node, and restart them"}});
+    } else {
+      log.info("setting_of_cluster", {{"name", key.file_key}, {"value", setting.second}});
+    }
   }
   told = std::move(now);
 }

@@ -21,5 +21,8 @@ void apply_to(const TopicView& view, replica::Partition& partition);
 // previous call, and the function updates it.
 void log_settings(obs::LogSource& log, const BrokerOptions& of_file, const catalog::Catalog& catalog,
                   catalog::Settings& told);
+// Logs each base value that differs from the node's file, unless `told` has it already.
+void log_base_values(obs::LogSource& log, const catalog::Settings& file,
+                     const settings::NodeSettings& in_force, catalog::Settings& told);
 
 }  // namespace esc::broker

@@ -18,13 +18,21 @@ std::optional<coord::TopicInfo> info_or_nothing(const catalog::Topic* topic) {
 }
 
 coord::Options coordinator_options(const CoreContext& context) {
-  coord::Options options = context.options().groups_options;
-  options.own_consumer_times = [&context](std::string_view name) {
-    return catalog::group_settings(context.cluster().catalog(),
-                                   context.options().groups_options.consumer_times, name)
-        .times;
-  };
-  return options;
+  const BrokerOptions& options = context.options();
+  const settings::ConsumerGroupLimits& limits = options.consumer_groups;
+  return {.initial_rebalance_delay = limits.initial_rebalance_delay_ms * kMillisecond,
+          .session_timeout_ms_min = limits.session_timeout_min_ms,
+          .session_timeout_ms_max = limits.session_timeout_max_ms,
+          .group_members_max = limits.members_max,
+          .groups_max = limits.groups_max,
+          .state_bytes_max = limits.state_bytes_max,
+          .command_bytes_max = options.group_command_bytes_max,
+          .offsets_retention_ms = limits.offsets_retention_ms,
+          .own_consumer_times =
+              [&context](std::string_view name) {
+                return catalog::group_settings(context.cluster().catalog(), context.options(), name).times;
+              },
+          .injected_bug = options.coordinator_bug};
 }
 
 void finish_coordinator_call(Broker& origin, CoordinatorCall& call) {
@@ -70,7 +78,7 @@ bool KnownTopics::still_mirrors(std::uint64_t mirror, std::string_view group) co
 
 GroupCoordinatorHost::GroupCoordinatorHost(CoreContext& context, const coord::Topics& topics)
     : CoordinatorHost(context, logfmt::EntryKind::coordinator, StateTable::consumer_groups,
-                      coord::Coordinator(coordinator_options(context), topics)) {}
+                      &coordinator_options, topics) {}
 
 Coordinators::Coordinators(CoreContext& context, peer::Rpc& rpc)
     : context_(context),
@@ -148,7 +156,7 @@ std::uint32_t Coordinators::do_work(Nanos now) {
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     GroupCoordinatorHost& host = hosts_[group->id()];
     if (host.refresh()) {
-      host.coordinator().tick(group->time());
+      host.coordinator().tick(group->time(), context_.may_expire());
       if (check_topics) forget_topics(host.coordinator());
     }
     work += flush(host);

@@ -137,7 +137,9 @@ void Clients::close_outdated_sessions() {
 
 void Clients::close_if_outdated(Connection& connection) {
   const Claim* const login = connection.login().done.get();
-  if (login == nullptr || services_.authenticator.holds(*login)) return;
+  if (login == nullptr || (services_.authenticator.holds(*login) &&
+                           connection.is_administrator(*login) == connection.client().administrator))
+    return;
   context_.log().log_limited(
       context_.client_limiter(), obs::LogLevel::info, "client_closed",
       {{"reason", "the user was changed or deleted, so the client must authenticate again"},

@@ -640,13 +640,16 @@ void Connection::hurry(bool fetches_only) {
   }
 }
 
+// Admin socket clients are administrators, but a user that a node impersonates does not inherit this.
+bool Connection::is_administrator(const Claim& claim) const {
+  return catalog::is_administrator(context_.options(), claim.user) ||
+         (context_.options().rules_of(listener_).of_administrators && claim.user.name == claim.name);
+}
+
 void Connection::admit(Claim claim) {
-  const bool by_socket = context_.options().rules_of(listener_).of_administrators;
   client_.principal = "User:" + claim.user.name;
   client_.groups = auth::group_principals(claim.user.groups);
-  // Admin socket clients are administrators, but a user that a node impersonates does not inherit this.
-  client_.administrator = catalog::is_administrator(context_.options(), claim.user) ||
-                          (by_socket && claim.user.name == claim.name);
+  client_.administrator = is_administrator(claim);
   if (const std::string& host = claim.client_host; !host.empty()) {
     client_.host = host;
     client_.address = host.contains(':') ? "[" + host + "]:0" : host + ":0";  // the port is not known

@@ -108,6 +108,8 @@ class Connection : public io::ConnectionHandler, public ListNode<Connection> {
   [[nodiscard]] Authentication& login() { return login_; }
   // Sets the client's identity after successful authentication.
   void admit(Claim claim);
+  // Returns true if the current settings make the claim that of an administrator on this connection.
+  [[nodiscard]] bool is_administrator(const Claim& claim) const;
   // Records the client id of the first request for ClientHistory.
   void note_client_id(const std::optional<std::string_view>& client_id) {
     if (!has_sent_request_) [[unlikely]]

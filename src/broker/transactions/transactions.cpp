@@ -3,6 +3,14 @@
 namespace esc::broker {
 namespace {
 
+txn::Options transaction_options(const CoreContext& context) {
+  const settings::TransactionLimits& limits = context.options().transactions;
+  return {.timeout_max_ms = limits.timeout_max_ms,
+          .id_expiration_ms = limits.id_expiration_ms,
+          .state_bytes_max = limits.state_bytes_max,
+          .injected_bug = context.options().transaction_bug};
+}
+
 void finish_transaction_call(TransactionCall& call) {
   if (call.replica == nullptr) call.answer.code = wire::ErrorCode::not_coordinator;
   call.finish(call.answer);
@@ -35,7 +43,7 @@ std::unique_ptr<Transactions::Host> Transactions::create_host(RaftGroupId group)
     return id ? std::optional(*id) : std::nullopt;
   };
   return std::make_unique<Host>(context_, logfmt::EntryKind::transactional_id, StateTable::transactional_ids,
-                                txn::Coordinator(context_.options().transactions, group, take_id));
+                                &transaction_options, group, take_id);
 }
 
 // do_work() appends the resulting commands to the Raft log in the same loop iteration.
@@ -58,7 +66,7 @@ std::uint32_t Transactions::do_work(Nanos now) {
     if (id >= RaftGroupId(context_.options().first_groups())) break;
     Host& host = hosts_[id];
     const bool leads = host.refresh();
-    if (leads) host.coordinator().tick(group->time());
+    if (leads) host.coordinator().tick(group->time(), context_.may_expire());
     work += flush(*group, host);
     metrics_.show(id, host.coordinator(), leads, now);
   }

@@ -6,6 +6,7 @@
 
 #include "../services.h"
 #include "esc/async_client/configs.h"
+#include "esc/auth/user_group.h"
 #include "esc/client/acls.h"
 #include "esc/wire/api/describe_acls.h"
 #include "esc/wire/api/describe_users.h"
@@ -17,9 +18,9 @@ namespace {
 constexpr Nanos kPermissionsTimeout = 2 * kSecond;
 
 // This function and the next two return nothing if the request fails.
-Task<std::optional<bool>> read_enforcement(const Kafka::Lease& broker, std::int32_t node) {
+Task<std::optional<std::string>> read_setting(const Kafka::Lease& broker, std::int32_t node,
+                                              wire::String key) {
   const std::string name = std::to_string(node);
-  const wire::String key = "kafka.authorization";
   const wire::DescribeConfigsRequest::Resource resource{
       .resource_type = async_client::ConfigOwner::kBroker,
       .resource_name = name,
@@ -29,7 +30,7 @@ Task<std::optional<bool>> read_enforcement(const Kafka::Lease& broker, std::int3
   if (!reply || async_client::code_of_one(reply->message.results) != wire::ErrorCode::none)
     co_return std::nullopt;
   for (const auto& config : reply->message.results[0].configs) {
-    if (config.name == key) co_return config.value != "off" && config.value != "observe";
+    if (config.name == key) co_return std::string(config.value.value_or(""));
   }
   co_return std::nullopt;
 }
@@ -44,8 +45,11 @@ Task<std::optional<UserGroups>> read_membership(const Kafka::Lease& broker,
                                                 const SiteOptions& options) {
   UserGroups membership;
   if (const auto& groups = caller.token_groups) {
+    const auto setting = co_await read_setting(broker, options.node, "kafka.administrators");
+    if (!setting) co_return std::nullopt;
+    const auto administrators = auth::parse_group_principals(*setting);
     membership.administrator =
-        std::ranges::find_first_of(*groups, options.administrator_groups) != groups->end();
+        administrators && std::ranges::find_first_of(*groups, *administrators) != groups->end();
     membership.groups = auth::group_principals(*groups);
     co_return std::move(membership);
   }
@@ -81,9 +85,9 @@ Task<std::optional<monitor::Permissions>> read_permissions(SharedServices& share
   const auto membership = co_await read_membership(*broker, caller, shared_services.options);
   if (!membership) co_return std::nullopt;
   if (membership->administrator) co_return monitor::Permissions::unrestricted();
-  const auto enforced = co_await read_enforcement(*broker, shared_services.options.node);
-  if (!enforced) co_return std::nullopt;
-  if (!*enforced) co_return monitor::Permissions::unrestricted();
+  const auto mode = co_await read_setting(*broker, shared_services.options.node, "kafka.authorization");
+  if (!mode) co_return std::nullopt;
+  if (mode == "off" || mode == "observe") co_return monitor::Permissions::unrestricted();
   std::vector<std::string> principals = membership->groups;
   principals.push_back(monitor::principal_of(caller));
   principals.emplace_back(auth::kAllUsers);

@@ -399,6 +399,9 @@ struct NodeStatusResponse {
   Array<DueDeletion> due_deletions{};        // the earliest ones of each core
   // How many replicas each partition lacks because nodes were removed.
   std::int32_t missing_replicas = 0;
+  // Where the nodes disagree on a policy key. Only the controller reports it, to a client with
+  // DescribeConfigs.
+  Array<String> policy_differences{};
   // The following fields belong to kSlowRequests.
   ErrorCode slow_error = ErrorCode::none;
   std::int64_t recorded_since_ms = 0;
@@ -472,6 +475,7 @@ struct NodeStatusResponse {
     field(46, "topic_placements", self.topic_placements, {.since = 0});
     field(47, "due_deletions", self.due_deletions, {.since = 0});
     field(48, "missing_replicas", self.missing_replicas, {.since = 0});
+    field(49, "policy_differences", self.policy_differences, {.since = 0});
   }
 };
 

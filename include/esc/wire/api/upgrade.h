@@ -16,8 +16,12 @@ struct UpgradeRequest {
   static constexpr bool kIsRequest = true;
 
   bool finalize = false;
+  bool confirmed = false;  // finalizes despite UpgradeResponse::differences
 
   static void describe(auto& field, auto& self) { field("finalize", self.finalize); }
+  static void describe_tagged(auto& field, auto& self) {
+    field(0, "confirmed", self.confirmed, {.since = 0});
+  }
 };
 
 struct UpgradeResponse {
@@ -38,10 +42,11 @@ struct UpgradeResponse {
 
   ErrorCode error_code = ErrorCode::none;
   String error_message{};
-  std::int16_t level = 0;      // the cluster's current feature level
-  std::int16_t level_max = 0;  // highest feature level that the responding node supports
-  Array<Node> nodes{};         // ascending by id
-  Array<String> brings{};      // features that raising the level to level_max would enable
+  std::int16_t level = 0;       // the cluster's current feature level
+  std::int16_t level_max = 0;   // highest feature level that the responding node supports
+  Array<Node> nodes{};          // ascending by id
+  Array<String> brings{};       // features that raising the level to level_max would enable
+  Array<String> differences{};  // the settings that differ between the nodes, and that finalizing makes equal
 
   static void describe(auto& field, auto& self) {
     field("error_code", self.error_code);
@@ -50,6 +55,9 @@ struct UpgradeResponse {
     field("level_max", self.level_max);
     field("nodes", self.nodes);
     field("brings", self.brings);
+  }
+  static void describe_tagged(auto& field, auto& self) {
+    field(0, "differences", self.differences, {.since = 0});
   }
 };
 
