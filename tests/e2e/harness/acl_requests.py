@@ -114,7 +114,9 @@ def topic_requests(resources: Resources) -> Iterator[Request]:
     for what, kind, names, key in (("topics", TOPIC_CONFIG, TOPICS, "retention.ms"), ("a broker", BROKER_CONFIG, ("1",), "log.retention.ms"),
                                    ("groups", GROUP_CONFIG, ("g", "other"), "consumer.session.timeout.ms")):
         yield Request("DescribeConfigs", what, (4,), {"resources": [{"type": kind, "name": name, "keys": [key]} for name in names]})
-        change = {"resources": [{"type": kind, "name": name, "configs": [{"name": key, "value": "50000"}]} for name in names], "validate_only": True}
+        # The retention cannot be set for one node of escd, and the throttle can be set for one broker of both servers.
+        config = {"name": "leader.replication.throttled.rate" if kind == BROKER_CONFIG else key, "value": "50000"}
+        change = {"resources": [{"type": kind, "name": name, "configs": [config]} for name in names], "validate_only": True}
         yield Request("AlterConfigs", what, (2,), change)
         yield Request("IncrementalAlterConfigs", what, (1,), change)
     yield Request("ListConfigResources", "topics", (1,), {"resource_types": [TOPIC_CONFIG]})

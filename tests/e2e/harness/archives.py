@@ -138,7 +138,9 @@ class Archive:
                 mirrors.resume(self.source, self.cluster, mirror)
 
     def finalize(self) -> None:
-        self.level = layout.esctl_of(self.cluster).json("cluster", "upgrade", "--finalize")["level"]
+        """Releases after 0.4.0 need a confirmation if a node is down."""
+        confirms = self.level >= LEVEL_MIN and self.cluster.alive() != self.cluster.nodes
+        self.level = layout.esctl_of(self.cluster).json("cluster", "upgrade", "--finalize", *["--yes"] * confirms)["level"]
         self.check_level()
 
     def check_level(self) -> None:

@@ -164,21 +164,22 @@ def what_was_changed_while_a_node_ran_is_shown_and_taken_back(context):
                 for s in json.loads(succeeds(context, "-o", "json", "config", "show", **at))["settings"]]
 
     check_equal(changed(), [], "nothing yet")
-    succeeds(context, "config", "set", "num.partitions=7", "log.retention.ms=2d", **at)
-    succeeds(context, "config", "set", "num.partitions=5", "--node", "1", **at)
-    eventually(lambda: len(changed()) == 3, what="three changes")
-    check_equal(changed(), [("log.retention.ms", None, "172800000", "604800000"), ("num.partitions", None, "7", "3"),
-                            ("num.partitions", 1, "5", "3")], "changed")
+    succeeds(context, "config", "set", "num.partitions=7", "log.retention.ms=2d", "log.level=warn", **at)
+    succeeds(context, "config", "set", "log.level=debug", "--node", "1", **at)
+    eventually(lambda: len(changed()) == 4, what="four changes")
+    check_equal(changed(), [("log.level", None, "warn", "info"), ("log.level", 1, "debug", "info"),
+                            ("log.retention.ms", None, "172800000", "604800000"), ("num.partitions", None, "7", "3")], "changed")
     command = ["--data", server.data_dir, "--kafka", server.bootstrap, "--set", "topics.default_partitions=3", "--print-config"]
     code, shown, errors = run_to_end(context.escd, *command)
-    check(code == OK and "\ndefault_partitions = 5\n" in shown and "num.partitions); the static value is 3" in shown, errors + shown[-900:])
-    succeeds(context, "config", "remove", "num.partitions", "--node", "1", **at)
-    succeeds(context, "config", "remove", "num.partitions", "log.retention.ms", **at)
+    check(code == OK and "\ndefault_partitions = 7\n" in shown and "num.partitions); the static value is 3" in shown, errors + shown[-900:])
+    check('\nlevel = "debug"\n' in shown, f"the node's own value: {shown[-900:]}")
+    succeeds(context, "config", "remove", "log.level", "--node", "1", **at)
+    succeeds(context, "config", "remove", "num.partitions", "log.retention.ms", "log.level", **at)
     eventually(lambda: changed() == [], what="the files hold again")
     everything = succeeds(context, "config", "show", "--all", **at)
     check("num.partitions" in everything and "data_dir" in everything, everything)
     for args, word in ((["set", "num.partition=3"], "num.partitions"), (["show", "log.retention.m"], "log.retention.ms"),
-                       (["set", "listeners=x"], "kafka.listen")):
+                       (["set", "listeners=x"], "kafka.listen"), (["set", "num.partitions=5", "--node", "1"], "cluster-wide")):
         code, _, errors = esctl(context, "config", *args, **at)
         check(code != OK and word in errors, f"config {args}: {errors}")
     server.stop()

@@ -142,7 +142,8 @@ def linked(found: Any) -> list[str]:
 def settings_of_brokers_through_any_node(context: Context) -> None:
     _, webs = start(context)
     base = path("v3", "clusters", webs[0].get("/v3/clusters")["data"][0]["cluster_id"])
-    all_brokers, second = f"{base}/broker-configs/log.retention.ms", f"{base}/brokers/2/configs/log.retention.ms"
+    key = "connections.max.idle.ms"
+    all_brokers, second, third = (f"{base}/{owner}/{key}" for owner in ("broker-configs", "brokers/2/configs", "brokers/3/configs"))
     check(all(webs[0].get(target)["is_default"] for target in (second, f"{base}/brokers/2/configs/kafka.when_isolated")), "both have defaults")
     check_equal(webs[0].ask("PUT", all_brokers, {"value": "7200000"}).status, 204, "for all brokers")
     check_equal(webs[2].ask("PUT", second, {"value": "3600000"}).status, 204, "for one broker")
@@ -152,12 +153,13 @@ def settings_of_brokers_through_any_node(context: Context) -> None:
         return setting["value"], setting["source"]
 
     eventually(lambda: seen(second) == ("3600000", "DYNAMIC_BROKER_CONFIG"), what="its own value counts")
-    third = f"{base}/brokers/3/configs/log.retention.ms"
     eventually(lambda: seen(third) == ("7200000", "DYNAMIC_DEFAULT_BROKER_CONFIG"), what="the others have that of all")
-    webs[1].post(f"{base}/brokers/2/configs:alter", {"data": [{"name": "log.retention.ms", "operation": "DELETE"}]}, 204)
+    webs[1].post(f"{base}/brokers/2/configs:alter", {"data": [{"name": key, "operation": "DELETE"}]}, 204)
     eventually(lambda: seen(second) == ("7200000", "DYNAMIC_DEFAULT_BROKER_CONFIG"), what="its own value is gone")
     fixed = webs[0].ask("PUT", f"{base}/brokers/2/configs/node.id", {"value": "7"})
     check_equal((fixed.status, fixed.json["error_code"]), (400, 40002), "a setting of the file")
+    common = webs[0].ask("PUT", f"{base}/brokers/2/configs/log.retention.ms", {"value": "3600000"})
+    check(common.status == 400 and "cluster-wide setting" in common.json["message"], f"a setting of the cluster for one broker: {common}")
     for wrong in (f"{base}/brokers/9/configs", f"{base}/brokers/2/configs/nonsense", path("v3", "clusters", "another", "topics"), f"{base}/nonsense"):
         missing = webs[0].ask("GET", wrong)
         check_equal(missing.status, 404, wrong)

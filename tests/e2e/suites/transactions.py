@@ -19,6 +19,7 @@ from suites.dedup import WINDOW, events
 from suites.logins import LoginCluster
 from suites.more_groups import all_serve
 from suites.nodes import esctl
+from suites.settings import await_value
 
 ALL = range(3)
 VERSIONS = (1, 2)
@@ -213,6 +214,8 @@ def a_transaction_that_takes_too_long_is_aborted_and_an_idle_id_is_forgotten(con
     for node in cluster.nodes:
         cluster.configure(node)
     cluster.start()
+    for node in cluster.nodes:  # the values apply when the controller has all three files
+        await_value(node, "tuning.transactions.timeout_max_ms", "7200000")
     busy = Transactor(cluster, "busy", timeout_ms=2 * HOUR_MS)
     eventually(lambda: busy.init().try_send("t", 0, b"open") == 0, what="a transaction is open")
     idle = Transactor(cluster, "idle").init()

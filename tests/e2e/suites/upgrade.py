@@ -101,7 +101,7 @@ def a_cluster_is_upgraded_rolled_back_and_finalized_under_load(context: Context)
 
     late = cluster[3]  # a node that is down counts with the release that it ran last
     check_equal(late.stop(), 0, "exit code")
-    check(f"Feature level: {LEVEL}" in esctl_of(cluster)("cluster", "upgrade", "--finalize"), "the output names the feature level")
+    check(f"Feature level: {LEVEL}" in esctl_of(cluster)("cluster", "upgrade", "--finalize", "--yes"), "the output names the feature level")
     if old_level < LEVEL:
         check_is_rejected(cluster, late, old, traffic)
     replace(cluster, late, new, traffic)

@@ -25,7 +25,7 @@ from suites.user_import import DENY, create_acls
 LEVEL = 5  # the highest feature level of the current build
 OK = 0
 NOT_CONTROLLER, POLICY_VIOLATION = 41, 44
-TOPIC, GROUP = 2, 32  # resource types
+TOPIC, NODE, GROUP = 2, 4, 32  # resource types
 ALTER_USER_SCRAM_CREDENTIALS, END_TXN = 51, 26
 TOPIC_NUMBERS = itertools.count()
 
@@ -130,6 +130,7 @@ NEWS = [
     News(4, "nodes and topics have latency budgets", has_latency_budgets),
     News(4, "replicas can move", accepts_moves),
     News(4, "a mirror can be created", accepts_mirrors),
+    News(5, "the limits of consumer groups are dynamic", is_set(NODE, "", "tuning.consumer_groups.members_max", "5000")),
 ]
 
 
@@ -229,8 +230,10 @@ def an_operator_is_told_what_an_upgrade_needs(context: Context) -> None:
     eventually(lambda: levels(cluster)[1] == dict.fromkeys((1, 2, 3), LEVEL), what=f"all nodes support feature level {LEVEL}")
     says("upgrade", words="Feature level: 4,Ready to finalize: run esctl cluster upgrade --finalize")
     cluster[3].stop()  # a node that is down counts with the release that it ran last
+    says("upgrade", "--finalize", code=FAILURE, words="node 3 is down,add --yes")
+    check_equal(feature_level(cluster), 4, "the feature level without a confirmation")
     for _ in range(2):
-        says("upgrade", "--finalize", words=f"Feature level: {LEVEL},The upgrade is complete")
+        says("upgrade", "--finalize", "--yes", words=f"Feature level: {LEVEL},The upgrade is complete")
 
     cluster.stop_all()
     start_without_node_3()
