@@ -1,5 +1,5 @@
 escsim_library_sources = files(
-  'world/host.cpp', 'world/node_options.cpp', 'world/scenario.cpp',
+  'world/config_files.cpp', 'world/host.cpp', 'world/node_options.cpp', 'world/scenario.cpp',
   'faults/faults.cpp', 'faults/forced_start.cpp', 'faults/long_cuts.cpp', 'faults/rot.cpp',
   'clients/authenticating_producer.cpp', 'clients/client.cpp', 'clients/committed_reader.cpp', 'clients/compacted_producer.cpp',
   'clients/consumer.cpp', 'clients/consumer_offsets.cpp', 'clients/consumer_session.cpp', 'clients/event_producer.cpp',

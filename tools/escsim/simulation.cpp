@@ -30,6 +30,7 @@
 #include "operators/raft_group_adder.h"
 #include "operators/replica_mover.h"
 #include "operators/upgrader.h"
+#include "world/config_files.h"
 #include "world/host.h"
 #include "world/topics.h"
 
@@ -87,6 +88,7 @@ class Simulation {
   sim::DatagramPaths datagrams_{clock_, network_, Prng(options_.seed).fork(32), scenario_.datagrams};
   obs::Logger logger_;
   World world_;
+  ConfigFiles config_files_{world_, prng_.fork(11)};
   std::vector<std::unique_ptr<Host>> hosts_;
   Faults faults_;
   Admin admin_;
@@ -150,6 +152,7 @@ Simulation::Simulation(const SimulationOptions& options)
       faults_(world_, hosts_, prng_.fork(3)),
       admin_(world_, kFirstClient, "admin", prng_.fork(4)) {
   log_clock = &clock_;
+  if (scenario_.files_differ) world_.config_files = &config_files_;
   world_.moment = [this](Host& host, Moment moment) { faults_.on_moment(host, moment); };
   std::uint32_t host = kFirstClient + 1;
   for (std::uint32_t i = 0; i < scenario_.consumers; ++i, ++host) {
@@ -442,6 +445,8 @@ std::string Simulation::converged() const {
   }
   if (std::string why = outdated_report(hosts_); !why.empty()) return why;
   if (std::string why = scenario_.scaled() ? unbalanced(scenario_, hosts_) : ""; !why.empty()) return why;
+  if (std::string why = scenario_.files_differ ? config_files_.unsettled(hosts_) : ""; !why.empty())
+    return why;
   if (recreator_ == nullptr) return {};
   if (!hosts_.front()->shards().front()->broker().context().cluster().catalog().deleted_topics().empty())
     return "the deletion of a topic is not confirmed";

@@ -1,4 +1,5 @@
-// The injected bugs of catalog fences and of the lease for cleanup. No bug adjusts the scenario.
+// The injected bugs of catalog fences, of the lease for cleanup and of the policy. No bug adjusts the
+// scenario.
 #include <array>
 
 #include "injected_bugs.h"
@@ -7,6 +8,8 @@ namespace esc::escsim {
 namespace {
 
 constexpr Features kWithLongCuts = Features::until(Feature::long_cuts);
+constexpr Features kWithDifferingFiles = Features::until(Feature::differing_files);
+constexpr std::string_view kWeakerValue = "weaker than the files allow";
 
 // Only after a move can a Raft group keep its majority without any node that reaches the controller.
 constexpr std::array kInjectedCatalogBugs = std::to_array<InjectedBug>({
@@ -31,6 +34,14 @@ constexpr std::array kInjectedCatalogBugs = std::to_array<InjectedBug>({
     of_seeds<replica::InjectedBug::compaction_without_lease>(
         "compaction_without_lease", "a replica that cannot reach the controller compacts",
         "an outdated cleanup policy", kWithLongCuts.with(Feature::moves)),
+    of_seeds<catalog::InjectedBug::last_file_decides>(
+        "last_file_decides", "the cluster adopts one file instead of merging all files", kWeakerValue,
+        kWithDifferingFiles),
+    of_seeds<catalog::InjectedBug::one_edit_decides>(
+        "one_edit_decides", "the edit of one file weakens a base value", kWeakerValue, kWithDifferingFiles),
+    of_seeds<catalog::InjectedBug::own_file_decides>("own_file_decides",
+                                                     "a node uses its own file instead of the base values",
+                                                     kWeakerValue, kWithDifferingFiles),
 });
 
 }  // namespace

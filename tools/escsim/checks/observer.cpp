@@ -5,6 +5,7 @@
 
 #include "esc/base/crc32c.h"
 #include "esc/wire/record_batch.h"
+#include "world/config_files.h"
 #include "world/host.h"
 
 namespace esc::escsim {
@@ -49,6 +50,7 @@ void Observer::after_step(std::uint32_t core) {
   observe_closed_replicas();
   if (core == 0) observe_catalog();
   if (core == 0) observe_lease();
+  if (world_.config_files != nullptr) world_.config_files->observe(host_, shard.broker());
   // Raft would hide the loss of messages.
   if (shard.datagram_metrics().broken.value() > 0)
     world_.model.fail(fmt::format("{} received invalid data on a link with a datagram path", host_.name()));

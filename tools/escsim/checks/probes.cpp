@@ -41,6 +41,9 @@ constexpr std::array<ProbeInfo, kProbes> kProbeInfos = {{
     {"check: the settings forbid cleanup", Feature::long_cuts},
     {"check: a record follows an acknowledged deletion", Feature::recreation},
     {"check: an OffsetFetch follows an acknowledged re-creation", Feature::long_cuts},
+    {"check: the cluster adopts a policy while a member's file is missing", Feature::differing_files},
+    {"check: an edit that all files share changes a base value", Feature::differing_files},
+    {"check: the cluster ignores the file of a node that has joined", Feature::differing_files},
     // "A commit request that timed out can also arrive late". Only the offset of such a request may be read.
     {"tolerance: a late offset commit"},
     // "until retention, compaction or an explicit deletion removes it". The record must have been sent before

@@ -55,6 +55,9 @@ enum class Probe : std::uint8_t {
   cleanup_forbidden,
   write_after_deletion,
   offset_after_recreation,
+  file_awaited,
+  edit_shared,
+  joined_file_ignored,
   late_offset_commit,
   record_before_deletion,
   unfenced_deletion,
@@ -62,7 +65,7 @@ enum class Probe : std::uint8_t {
   late_topic_change,
   unknown_value,
 };
-inline constexpr std::size_t kProbes = 18;
+inline constexpr std::size_t kProbes = 21;
 
 class Probes {
  public:

@@ -70,9 +70,19 @@ void Upgrader::replace_one() {
   host.terminate();
 }
 
+// The cluster adopts its policy right after the finalization.
+void Upgrader::crash_one_soon() {
+  Host& host = *hosts_[prng_.below(hosts_.size())];
+  const sim::CrashKind kind = prng_.chance(1, 2) ? sim::CrashKind::power : sim::CrashKind::process;
+  world_.clock.schedule(world_.clock.now() + prng_.between(0, 20'000) * kMicrosecond, [this, &host, kind] {
+    if (!stopping()) host.crash(kind);
+  });
+}
+
 void Upgrader::ask() {
+  if (world_.scenario.files_differ && all_replaced() && prng_.chance(1, 2)) crash_one_soon();
   asking_ = true;
-  const wire::UpgradeRequest request{.finalize = true};
+  const wire::UpgradeRequest request{.finalize = true, .confirmed = true};
   any_link()->call(request, kUpgradeVersion, kCallTimeout, [this](const ByteView* body) {
     asking_ = false;
     next_ = loop_->now() + kUpgradeRetry;

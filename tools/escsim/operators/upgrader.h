@@ -21,6 +21,7 @@ class Upgrader final : public Client {
   Nanos work(Nanos now) override;
   void turn();
   void replace_one();
+  void crash_one_soon();
   void ask();
   void answered(wire::ErrorCode code, FeatureLevel level);
   // Every host runs, or ran last, the release that it is to run.

@@ -25,6 +25,7 @@ enum class Feature : std::uint8_t {
   data_path,
   long_cuts,
   small_tables,
+  differing_files,
   // A flag adds each of these modes.
   transactions,
   forced,
@@ -60,7 +61,7 @@ class Features {
   std::uint32_t bits_ = 0;
 };
 
-inline constexpr Feature kLastOrdinaryFeature = Feature::small_tables;
+inline constexpr Feature kLastOrdinaryFeature = Feature::differing_files;
 inline constexpr Features kOrdinaryFeatures = Features::until(kLastOrdinaryFeature);
 
 struct FeatureInfo {
@@ -92,6 +93,8 @@ inline constexpr std::array kFeatures = std::to_array<FeatureInfo>({
      "Network faults that outlast the catalog lease, while topics and their settings change"},
     {Feature::small_tables, "small_tables",
      "Short-lived producers, full tables of producers and event ids, and reads behind writes"},
+    {Feature::differing_files, "differing_files",
+     "Configuration files with different retention, authorization and limits, which change at restarts"},
     {Feature::transactions, "transactions", "Use transactions in every seed"},
     {Feature::forced,
      "forced",

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "config_files.h"
+
 namespace esc::escsim {
 namespace {
 
@@ -77,6 +79,7 @@ void Host::boot() {
   observer_.process_started();
   booted_as_ = role_;
   ran_ = installed_;
+  if (world_.config_files != nullptr) world_.config_files->edit(*this, blank_disk_);
   if (std::exchange(blank_disk_, false)) began_alone_ = role_ == Role::alone;
   powered_ = true;
   paused_ = false;

@@ -43,6 +43,7 @@ enum class Moment : std::uint8_t { elected, truncated, fenced };
 
 enum class ProcessEvent : std::uint8_t { started, paused_or_resumed, ended };
 
+class ConfigFiles;
 class Host;
 
 // What the node's configuration says of the others.
@@ -74,6 +75,7 @@ struct World {
   std::function<void(const Host&, ProcessEvent)> process{};
   // Reports that the commit index of a replica has advanced. May be empty.
   std::function<void(shard::Shard&, replica::RaftGroup&)> committed{};
+  ConfigFiles* config_files = nullptr;  // null if all nodes have the same policy keys
   CatalogHistory catalogs{};
   CleanupChecks cleanup{model};
   bool has_expiring_records = false;  // the retention producer has received an acknowledgment

@@ -1,4 +1,5 @@
 // The options with which a Host starts its node, in place of a configuration file.
+#include "config_files.h"
 #include "host.h"
 
 namespace esc::escsim {
@@ -41,7 +42,8 @@ void configure_cleanup(const Scenario& s, std::uint32_t number, replica::RaftGro
   group.checkpoint_bytes = s.checkpoint_bytes;
   // Small steps let the state change while a checkpoint saves it, and put small states into files.
   if (number % 3 != 0) group.checkpoint_step_bytes = number % 3 == 1 ? 512 : 4096;
-  if (s.forgets || s.expires_after > 0 || s.output_compacted || s.cleanup_changes || s.is_target)
+  if (s.forgets || s.expires_after > 0 || s.output_compacted || s.cleanup_changes || s.is_target ||
+      s.files_differ)
     group.retention_interval = 100 * kMillisecond;
   // A small key map ends compaction in the middle of a segment.
   if (number % 3 == 2) group.compaction_memory_bytes = 256;
@@ -137,10 +139,11 @@ shard::ShardOptions Host::shard_options(std::uint32_t core) {
   broker.automatic_group_count = s.automatic_group_count;
   size_buffers(s, broker);
   shrink_tables(s, options);
-  broker.groups_options.initial_rebalance_delay = 100 * kMillisecond;
-  broker.groups_options.session_timeout_ms_min = 100;
-  broker.groups_options.command_bytes_max = group.frame_bytes_max / 2;
+  broker.consumer_groups.initial_rebalance_delay_ms = 100;
+  broker.consumer_groups.session_timeout_min_ms = 100;
+  broker.group_command_bytes_max = group.frame_bytes_max / 2;
   configure_moves(world_, broker);
+  if (world_.config_files != nullptr) world_.config_files->apply(node(), broker);
   if (s.secured || s.is_target) add_listeners(options);
   if (world_.injected_bug != nullptr && world_.injected_bug->apply != nullptr)
     world_.injected_bug->apply(options);

@@ -256,6 +256,17 @@ void add_small_tables(Scenario& s, Prng prng) {
   s.days_wrong = false;
 }
 
+// A file changes only at a restart, so these seeds have more of them.
+void add_differing_files(Scenario& s, Prng prng) {
+  if (!prng.chance(1, s.upgrades ? 2 : 6)) return;
+  s.files_differ = true;
+  if (s.long_cut_every == 0 && !s.secured) s.stop_every = prng.between(300, 1000) * kMillisecond;
+  s.chaos_time = std::max(s.chaos_time, prng.between(3, 5) * kSecond * (s.upgrades ? 2 : 1));
+  // The default retention is finite, which is safe only while the other clocks are correct.
+  if (s.expires_after == 0) s.days_wrong = false;
+  let_learners_catch_up(s, 2);
+}
+
 Scenario with_modes(std::uint64_t seed, std::uint32_t nodes, Features features);
 
 Scenario with_datagram_paths(std::uint64_t seed, std::uint32_t nodes, Features others) {
@@ -487,6 +498,7 @@ Scenario make_scenario(std::uint64_t seed, std::uint32_t nodes, Features feature
   }
   if (features.has(Feature::transactions)) add_transactions(s, seed);
   if (features.has(Feature::small_tables)) add_small_tables(s, Prng(seed).fork(83));
+  if (features.has(Feature::differing_files)) add_differing_files(s, Prng(seed).fork(84));
   return s;
 }
 
@@ -527,7 +539,7 @@ std::string Scenario::describe() const {
       "start_renewal={}ms secured={} sever={}ms "
       "jobs={} rivals={} output={} output_ids={} output_compacted={} fetch_sessions={} racks={} move={}ms "
       "splits={} balance_delay={}ms outage={} topic_factor={} long_cut={}ms cleanup_changes={} "
-      "short_lived={}/{} limits: producers={} ids={} epochs={} expected={}{}",
+      "files_differ={} short_lived={}/{} limits: producers={} ids={} epochs={} expected={}{}",
       nodes, cores, groups, later_groups, partitions, producers, idempotent_producers, event_producers,
       group_members, lag_watcher, frame_bytes_max, wal_segment_bytes, wal_depth, ms(idle_watermark_delay),
       segment_bytes, ms(checkpoint_interval), checkpoint_bytes, retain_bytes, ms(rebalance_after),
@@ -541,8 +553,8 @@ std::string Scenario::describe() const {
       append_time, clocks_step, old_timestamps, ms(start_renewal), secured, ms(sever_every), jobs, rivals,
       output_partitions, output_ids, output_compacted, fetch_sessions, racks, ms(move_every), splits,
       ms(balance_delay), std::to_underlying(outage), raises_topic_factor ? 5 : 3, ms(long_cut_every),
-      cleanup_changes, short_lived_producers, changes_automatic_topic, producers_max, event_ids_max,
-      epochs_max, expected_batches_max,
+      cleanup_changes, files_differ, short_lived_producers, changes_automatic_topic, producers_max,
+      event_ids_max, epochs_max, expected_batches_max,
       !datagram_paths ? std::string()
                       : fmt::format(" datagrams: lost=1/{} doubled=1/{} damaged=1/{} slow=1/{}:{}ms cut={}ms",
                                     datagrams.lost_one_in, datagrams.doubled_one_in, datagrams.damaged_one_in,

@@ -68,6 +68,8 @@ struct Scenario {
   bool short_lived_producers = false;
   bool changes_automatic_topic = false;  // they also extend and delete their topic
 
+  bool files_differ = false;  // see ConfigFiles
+
   // Limits, which are equal on all nodes. 0 keeps the default.
   std::uint32_t producers_max = 0;
   std::uint32_t event_ids_max = 0;
