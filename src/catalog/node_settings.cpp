@@ -23,12 +23,12 @@ bool is_about_cleanup(std::string_view key) {
 Status check_against_file(const NodeOptions& of_file, std::string_view name, std::string_view value) {
   const settings::NodeKey* const key = settings::find_node_key(name);
   if (key == nullptr || !is_below_file(of_file, *key, value)) return {};
-  return fail(Errc::invalid_argument,
-              "the configuration files have set " + std::string(key->file_key) + " to " +
-                  value_of<settings::NodeSettings>(*key, of_file) + " on node " +
-                  std::to_string(of_file.node.value()) +
-                  ", and a dynamic setting can only be stricter: write the new value into the file of every "
-                  "node, and restart the nodes");
+  return fail(Errc::invalid_argument, "node " + std::to_string(of_file.node.value()) + " has " +
+                                          std::string(key->file_key) + " = \"" +
+                                          value_of<settings::NodeSettings>(*key, of_file) +
+                                          "\" from the configuration files, and a dynamic setting can only "
+                                          "be stricter: write the new value into the file of every "
+                                          "node, and restart the nodes");
 }
 
 SettingsOwner settings_owner(NodeId node) {

@@ -27,7 +27,8 @@ void PolicyKeeper::do_work(Nanos now) {
   if (pending() && now - leading_since_ < kReportTimeout && awaits_reports(files)) return;
   auto command = catalog::next_policy_command(master_, host_.options, files);
   if (!command) {
-    next_look_ = now + kPolicyLookInterval;
+    // The file of a single node changes only with a restart.
+    next_look_ = host_.options.nodes.size() < 2 ? INT64_MAX : now + kPolicyLookInterval;
     return;
   }
   const auto* const set = std::get_if<catalog::command::SetPolicy>(&*command);

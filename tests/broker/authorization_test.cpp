@@ -156,6 +156,7 @@ TEST_F(WithRights, an_order_that_waits_is_refused_when_the_right_has_gone) {
 
 TEST_F(WithRights, the_audit_is_written_by_nodes_and_changed_by_administrators_alone) {
   ASSERT_EQ(world.create_topic(kAuditTopic, -1), ErrorCode::none);
+  enable_audit_topic();
   std::vector<std::byte> room(1024);
   wire::BatchBuilder builder(room);
   ASSERT_TRUE(builder.append(1, {}, as_bytes("a lie")));
@@ -183,14 +184,15 @@ TEST_F(WithRights, the_audit_is_written_by_nodes_and_changed_by_administrators_a
 }
 
 TEST_F(WithRights, the_audit_is_made_by_nodes_and_administrators_alone) {
+  switch_on();
+  allow_everything();
+  enable_audit_topic();
   const std::array wanted = {wire::MetadataRequest::Topic{.name = kAuditTopic}};
   wire::MetadataRequest question;
   question.topics = wanted;
   EXPECT_EQ(ask<wire::MetadataResponse>(question, 9).topics[0].error_code,
             ErrorCode::unknown_topic_or_partition)
       << "a consumer that comes early would give it the usual settings";
-  switch_on();
-  allow_everything();
   const std::array topics = {
       wire::CreateTopicsRequest::Topic{.name = kAuditTopic, .num_partitions = 1, .replication_factor = -1}};
   wire::CreateTopicsRequest creation;
@@ -198,8 +200,10 @@ TEST_F(WithRights, the_audit_is_made_by_nodes_and_administrators_alone) {
   const auto create_by = [&](std::uint32_t connection) {
     return by<wire::CreateTopicsResponse>(connection, creation, 7).topics[0].error_code;
   };
-  EXPECT_EQ(create_by(kStranger), ErrorCode::topic_authorization_failed) << "he might let it keep nothing";
+  creation.validate_only = true;  // not audited, so the node does not create the topic first
   EXPECT_EQ(create_by(kAdministrator), ErrorCode::none);
+  creation.validate_only = false;
+  EXPECT_EQ(create_by(kStranger), ErrorCode::topic_authorization_failed) << "he might let it keep nothing";
 }
 
 TEST_F(WithRights, who_only_observes_refuses_nothing) {

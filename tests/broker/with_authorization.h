@@ -27,7 +27,6 @@ inline BrokerOptions with_own_socket() {
   options.listener_rules = {{}, {.is_private = true, .of_administrators = true}};
   options.more_listeners.resize(1);
   options.open_addresses = 2;
-  options.audit_topic = true;
   return options;
 }
 
@@ -104,6 +103,8 @@ struct WithRights : testing::Test {
     request.upsertions = passwords;
     ASSERT_EQ(by<wire::AlterUserResponse>(kAdministrator, request, 0).error_code, ErrorCode::none);
   }
+  // The node creates the topic when it has the first entry.
+  void enable_audit_topic() { world.broker->context().audit().configure(false, true); }
   void switch_on() {
     create_administrator();
     ASSERT_EQ(configure("on"), ErrorCode::none);

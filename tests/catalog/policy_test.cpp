@@ -301,7 +301,7 @@ TEST_F(Policies, a_dynamic_value_cannot_weaken_a_minimum_of_the_cluster) {
   restart(2, one("peer.tls", "prefer"));
   EXPECT_EQ(
       configure(all_, one("peer.tls", "off")).message,
-      "the configuration files have set peer.tls to prefer on node 1, and a dynamic setting can only be "
+      "node 1 has peer.tls = \"prefer\" from the configuration files, and a dynamic setting can only be "
       "stricter: write the new value into the file of every node, and restart the nodes");
   EXPECT_EQ(configure(all_, one("peer.tls", "require")).code, ErrorCode::none);
 }

@@ -53,7 +53,7 @@ struct LinkedNode {
     options.listen_host = options.peer_listen_host = "127.0.0.1";
     options.peer_listen_port = ports[number - 1];
     options.cluster_secret = "sesame";
-    options.peer_tls = tls::LinkPolicy::require;
+    options.broker.peer_tls = tls::LinkPolicy::require;
     for (std::uint32_t node = 1; node <= ports.size(); ++node) {
       const std::uint16_t port = ports[node - 1];
       if (node != number) options.peers.push_back({NodeId(node), "127.0.0.1", port});

@@ -187,7 +187,7 @@ def the_file_turns_authorization_on_in_a_new_cluster(context: Context) -> None:
     change(first, context, "create", "ann", "--administrator", password=SECRET)
     check_equal(produce(context, first.port, *sasl("SCRAM-SHA-256")), "")
     errors = esctl(context, "config", "set", "--socket", first.own_socket, "kafka.rights=observe", succeeds=False)
-    check("the configuration files have set kafka.authorization to on on node 1" in errors, errors)
+    check('node 1 has kafka.authorization = "on" from the configuration files' in errors, errors)
 
 
 @test()

@@ -332,7 +332,7 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      [](shard::ShardOptions& options) { switch_on(options, broker::InjectedBug::produce_without_commit); }},
     {"groups_not_saved", "consumer groups are left out of checkpoints", 60,
      [](shard::ShardOptions&
-            options) { options.broker.groups_options.injected_bug = coord::InjectedBug::groups_not_saved; }},
+            options) { options.broker.coordinator_bug = coord::InjectedBug::groups_not_saved; }},
     {"nodes_changed_early", "a membership change is acknowledged when it is proposed", 60,
      [](shard::ShardOptions& options) { switch_on(options, controller::InjectedBug::nodes_changed_early); }},
     {"deleted_partitions_stay", "Raft groups keep the partitions of a deleted topic", 60,
@@ -349,11 +349,11 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .surround = [](Scenario& s) { s.fetch_sessions = true; }},
     {"sync_before_commit", "an assignment is handed out before it is committed", 150,
      [](shard::ShardOptions& options) {
-       options.broker.groups_options.injected_bug = coord::InjectedBug::sync_before_commit;
+       options.broker.coordinator_bug = coord::InjectedBug::sync_before_commit;
      }},
     {"generation_not_fenced", "offset commits from old generations are accepted", 150,
      [](shard::ShardOptions& options) {
-       options.broker.groups_options.injected_bug = coord::InjectedBug::generation_not_fenced;
+       options.broker.coordinator_bug = coord::InjectedBug::generation_not_fenced;
      }},
     {"old_copy_is_member", "a replica restored from an old copy participates as if it were current", 400,
      [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::old_copy_is_member); },

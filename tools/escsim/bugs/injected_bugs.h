@@ -48,7 +48,7 @@ struct InjectedBug {
 };
 
 inline void switch_on(shard::ShardOptions& options, txn::InjectedBug injected_bug) {
-  options.broker.transactions.injected_bug = injected_bug;
+  options.broker.transaction_bug = injected_bug;
 }
 inline void switch_on(shard::ShardOptions& options, replica::InjectedBug injected_bug) {
   options.group.replica_injected_bug = injected_bug;

@@ -133,6 +133,7 @@ void ConfigFiles::follow(const catalog::Catalog& catalog) {
         return world_.model.fail(fmt::format("the catalog has a file that node {} never had", node.value()));
       take(node, file);
     }
+    for (std::size_t key = 0; key < kKeys; ++key) follow_all_files(key);
     if (!policy_.awaited.empty()) world_.model.probes().hit(Probe::file_awaited);
     world_.trace.event("policy", "base values at index {}: {}", catalog.policy_index().value(), policy_.base);
     history_[catalog.policy_index()] = policy_;
@@ -181,6 +182,17 @@ void ConfigFiles::take_edit(std::size_t key, std::optional<std::int64_t> value) 
   } else if (is_shared || (value && rule == EditRule::retention)) {
     base = safer(base, or_built_in(key, value));
   }
+}
+
+void ConfigFiles::follow_all_files(std::size_t key) {
+  std::int64_t merged = policy_.base[key];
+  for (const NodeId member : members_) {
+    const auto file = policy_.files.find(member);
+    const std::optional<std::int64_t> value = file == policy_.files.end() ? std::nullopt : file->second[key];
+    if (!value || safer(policy_.base[key], *value) == policy_.base[key]) return;
+    merged = safer(merged, *value);
+  }
+  policy_.base[key] = merged;
 }
 
 // --- the checks ---

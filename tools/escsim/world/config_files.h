@@ -45,6 +45,7 @@ class ConfigFiles {
   void begin_adoption(const catalog::Policy& first);
   void take(NodeId node, const File& file);
   void take_edit(std::size_t key, std::optional<std::int64_t> value);
+  void follow_all_files(std::size_t key);
   [[nodiscard]] std::int64_t weakest(std::size_t key, NodeId node, const Policy& policy,
                                      const catalog::Catalog& catalog) const;
 
