@@ -391,7 +391,14 @@ constexpr std::array kInjectedBugs = std::to_array<InjectedBug>({
      .seeds = 200,
      .apply =
          [](shard::ShardOptions& options) { switch_on(options, replica::InjectedBug::clock_step_expires); },
-     .sign = "was deleted after"},
+     .sign = "was deleted after",
+     .nodes = 3,
+     .surround =
+         [](Scenario& s) {
+           keep_a_diary(s);
+           s.append_time = false;
+           s.clocks_step = true;
+         }},
     {.name = "old_timestamps_expire",
      .what = "retention deletes records with old timestamps right after their append",
      .seeds = 200,
