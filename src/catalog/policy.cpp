@@ -156,9 +156,9 @@ Policy policy_with(const Catalog& catalog, const NodeOptions& options, const Fil
 }
 
 settings::NodeSettings static_settings(const Catalog& catalog, const NodeOptions& of_file) {
-  if (of_file.catalog_bug == InjectedBug::own_file_decides) return of_file;
-  return with_base_values(of_file,
-                          policy_with(catalog, of_file, {{of_file.node, of_file.file_values()}}).base);
+  const settings::NodeSettings& own = of_file;
+  if (of_file.catalog_bug == InjectedBug::own_file_decides) return own;
+  return with_base_values(own, policy_with(catalog, of_file, {{of_file.node, of_file.file_values()}}).base);
 }
 
 std::optional<CatalogCommand> next_policy_command(const Catalog& catalog, const NodeOptions& options,

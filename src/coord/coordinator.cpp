@@ -282,7 +282,7 @@ GroupCounts Coordinator::count() const {
 
 // --- Timers and results ---
 
-void Coordinator::tick(WallMs wall_ms, bool may_expire) {
+void Coordinator::tick(WallMs wall_ms) {
   if (!leading_) return;
   while (ActiveGroup* const group = parts_->ledger.take_due()) {
     const std::string id = group->id;  // the check may destroy or replace the group
@@ -295,7 +295,7 @@ void Coordinator::tick(WallMs wall_ms, bool may_expire) {
     if (ActiveGroup* const kept = parts_->ledger.active(id))
       parts_->ledger.arm(*kept, kept->earliest_deadline());
   }
-  if (may_expire) parts_->offsets.expire(wall_ms);
+  parts_->offsets.expire(wall_ms);
 }
 
 Nanos Coordinator::next_deadline() const {

@@ -223,7 +223,7 @@ bool Offsets::forget_left_topics(std::int64_t until_ms) {
 
 // The leader's clock sets only the cutoff. Every replica selects the expired offsets by their log times.
 void Offsets::expire(WallMs wall_ms) {
-  if (ledger_.now() < next_expiry_) return;
+  if (ledger_.now() < next_expiry_ || !options_.may_expire()) return;
   delay_expiration();
   const std::int64_t until_ms = wall_ms - options_.offsets_retention_ms;
   release_promoted_groups();

@@ -127,7 +127,7 @@ void Coordinator::note_open(const Record& record) {
   next_timeout_ = std::min(next_timeout_, open.deadline);
 }
 
-void Coordinator::tick(WallMs log_ms, bool may_expire) {
+void Coordinator::tick(WallMs log_ms) {
   std::erase_if(held_, [this](const Held& held) {
     if (serve(held.request)) return true;
     if (now_ < held.until) return false;
@@ -139,7 +139,7 @@ void Coordinator::tick(WallMs log_ms, bool may_expire) {
   time_out();
   for (auto& [key, unconfirmed] : unconfirmed_)
     if (unconfirmed.committed && now_ - unconfirmed.sent >= kTxnResendInterval) send(unconfirmed);
-  forget_idle(log_ms, may_expire);
+  forget_idle(log_ms);
   if (now_ < next_tidying_) return;
   // Store confirmations lazily, so that an active producer's next command carries them at no extra cost.
   next_tidying_ = now_ + kTidyEvery;
@@ -159,7 +159,7 @@ void Coordinator::time_out() {
     if (Completion* const completion = impose_abort(*find(id))) completion->stats.timed_out = 1;
 }
 
-void Coordinator::forget_idle(WallMs log_ms, bool may_expire) {
+void Coordinator::forget_idle(WallMs log_ms) {
   if (ledger_.proposal() != nullptr) return;  // the Raft log is not accepting proposals
   const std::size_t ids = state_.by_use().size();
   const std::uint64_t excess = state_.bytes() - std::min(state_.bytes(), options_.state_bytes_max);
@@ -169,7 +169,8 @@ void Coordinator::forget_idle(WallMs log_ms, bool may_expire) {
     const Record& record = stored.record;
     // An id with a timestamp from a wrong clock must not block the expiration of the others.
     if (too_many == 0 && was_far_ahead(stored.used_ms, log_ms)) continue;
-    if (too_many == 0 && (!may_expire || log_ms - stored.used_ms < options_.id_expiration_ms)) return;
+    if (too_many == 0 && (log_ms - stored.used_ms < options_.id_expiration_ms || !options_.may_expire()))
+      return;
     if (record.open() || is_ending(record)) continue;
     if (too_many > 0) --too_many;
     if (proposed_.contains(record.id)) continue;

@@ -330,13 +330,14 @@ TEST(Expiry, waits_for_permission_and_uses_the_newest_retention) {
   const auto offset_after = [&](std::int64_t days, bool may_expire) {
     world.now += 2 * options.expire_interval;
     world.wall_ms += days * kDayMs;
-    world.at_now().tick(world.wall_ms, may_expire);
+    options.may_expire = [may_expire] { return may_expire; };
+    world.coordinator.set_options(options);
+    world.at_now().tick(world.wall_ms);
     world.pump();
     return world.offset("g", 0);
   };
   EXPECT_EQ(offset_after(8, false), 42);
   options.offsets_retention_ms = 10 * kDayMs;
-  world.coordinator.set_options(options);
   EXPECT_EQ(offset_after(0, true), 42);
   EXPECT_EQ(offset_after(3, false), 42);
   EXPECT_EQ(offset_after(0, true), -1);

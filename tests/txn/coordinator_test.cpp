@@ -362,10 +362,12 @@ TEST_F(Coordinating, an_idle_id_expires_only_with_permission_and_by_the_newest_o
   (void)call(init());
   tick(6 * kSecond);
   options.id_expiration_ms = 5'000;
+  options.may_expire = [] { return false; };
   coordinator->set_options(options);
-  coordinator->tick(now / kMillisecond, /*may_expire=*/false);
-  commit();
+  tick(kSecond);
   EXPECT_NE(coordinator->state().find("id"), nullptr);
+  options.may_expire = [] { return true; };
+  coordinator->set_options(options);
   tick(kSecond);
   EXPECT_EQ(coordinator->state().find("id"), nullptr);
 }

@@ -116,8 +116,8 @@ class Coordinator {
   // --- Timers ---
 
   // Handles session timeouts, rebalance timeouts and offset expiration. The wall-clock time `wall_ms` is used
-  // only to compute the cutoff time for expired offsets. Without `may_expire`, all offsets stay.
-  void tick(WallMs wall_ms, bool may_expire = true);
+  // only to compute the cutoff time for expired offsets.
+  void tick(WallMs wall_ms);
   [[nodiscard]] Nanos next_deadline() const;
 
   // Returns the responses that became ready since the last call.

@@ -34,6 +34,7 @@ struct Options {
   // Offsets expire this long after their group becomes empty. In an active group, the offsets of a topic
   // without subscribers expire this long after their last commit.
   std::int64_t offsets_retention_ms = 604'800'000;
+  std::function<bool()> may_expire = [] { return true; };  // false while that retention may be out of date
   Nanos expire_interval = 600 * kSecond;
   Nanos new_member_timeout = 300 * kSecond;  // a new member is removed if its first join takes longer
   ConsumerTimes consumer_times{};

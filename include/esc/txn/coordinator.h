@@ -89,8 +89,8 @@ class Coordinator {
   void receive(const Message& message);
   // Aborts transactions that have timed out, resends decisions that are not yet confirmed, and deletes
   // expired transactional ids. Expiration uses `log_ms`, the time according to the timestamps in the Raft
-  // log. Without `may_expire`, only the size limit deletes ids.
-  void tick(WallMs log_ms, bool may_expire = true);
+  // log.
+  void tick(WallMs log_ms);
   [[nodiscard]] std::vector<Response> take_responses() { return std::exchange(ready_.answers, {}); }
   [[nodiscard]] std::vector<Message> take_messages() { return std::exchange(ready_.messages, {}); }
 
@@ -206,7 +206,7 @@ class Coordinator {
   [[nodiscard]] Completion& proven();
   void note_open(const Record& record);
   void time_out();
-  void forget_idle(WallMs log_ms, bool may_expire);
+  void forget_idle(WallMs log_ms);
 
   Options options_;
   RaftGroupId group_;

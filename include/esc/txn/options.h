@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "esc/base/bug_injection.h"
 #include "esc/base/units.h"
@@ -24,6 +25,7 @@ enum class InjectedBug : std::uint8_t {
 struct Options {
   std::int32_t timeout_max_ms = 3'600'000;
   std::int64_t id_expiration_ms = 604'800'000;  // a transactional id expires this long after its last use
+  std::function<bool()> may_expire = [] { return true; };  // false while that time may be out of date
   // The size limit for the coordinator's state in one Raft group. While the state is larger, idle
   // transactional ids expire early, beginning with the least recently used.
   std::uint64_t state_bytes_max = 32 * kMiB;

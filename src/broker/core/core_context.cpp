@@ -33,7 +33,7 @@ CoreContext::CoreContext(io::Env env, obs::LogSource log, obs::Scope& metrics, c
       limits_(log, metrics),
       audit_(log, env.clock, metrics_.audit_dropped, metrics_.audit_missing),
       router_(router),
-      file_options_(options),
+      file_options_(static_cast<const catalog::NodeOptions&>(options)),
       file_values_(options.file_values()),
       static_options_(options),
       options_(options),

@@ -28,6 +28,7 @@ coord::Options coordinator_options(const CoreContext& context) {
           .state_bytes_max = limits.state_bytes_max,
           .command_bytes_max = options.group_command_bytes_max,
           .offsets_retention_ms = limits.offsets_retention_ms,
+          .may_expire = [&context] { return context.may_expire(); },
           .own_consumer_times =
               [&context](std::string_view name) {
                 return catalog::group_settings(context.cluster().catalog(), context.options(), name).times;
@@ -156,7 +157,7 @@ std::uint32_t Coordinators::do_work(Nanos now) {
   for (const replica::RaftGroup* const group : context_.local_groups()) {
     GroupCoordinatorHost& host = hosts_[group->id()];
     if (host.refresh()) {
-      host.coordinator().tick(group->time(), context_.may_expire());
+      host.coordinator().tick(group->time());
       if (check_topics) forget_topics(host.coordinator());
     }
     work += flush(host);

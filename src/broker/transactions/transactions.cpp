@@ -7,6 +7,7 @@ txn::Options transaction_options(const CoreContext& context) {
   const settings::TransactionLimits& limits = context.options().transactions;
   return {.timeout_max_ms = limits.timeout_max_ms,
           .id_expiration_ms = limits.id_expiration_ms,
+          .may_expire = [&context] { return context.may_expire(); },
           .state_bytes_max = limits.state_bytes_max,
           .injected_bug = context.options().transaction_bug};
 }
@@ -66,7 +67,7 @@ std::uint32_t Transactions::do_work(Nanos now) {
     if (id >= RaftGroupId(context_.options().first_groups())) break;
     Host& host = hosts_[id];
     const bool leads = host.refresh();
-    if (leads) host.coordinator().tick(group->time(), context_.may_expire());
+    if (leads) host.coordinator().tick(group->time());
     work += flush(*group, host);
     metrics_.show(id, host.coordinator(), leads, now);
   }
